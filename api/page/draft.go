@@ -45,7 +45,7 @@ func (p *Page) formVisitor(w http.ResponseWriter, r *http.Request, s screen) (wh
 		problem = "Invalid token. It may have expired or belong to another cluster."
 		who, err = p.lookupToken(r, bearer)
 		if err == nil {
-			err = p.startSession(w, r, who)
+			p.startSession(w, r, who)
 		}
 	}
 	r.PostForm.Del(renewField)

@@ -13,14 +13,7 @@ func TestOpenPageHidesItsContentWhileTheStateIsUnavailable(t *testing.T) {
 	s := newStand(t)
 	s.addJob("photographs", specBetween("s3://old/", "s3://new/"))
 	b := startPhone(t)
-	if err := b.Go(s.http.URL); err != nil {
-		t.Fatal(err)
-	}
-	waitInPage(t, b, "!!document.getElementById('token') && document.readyState === 'complete'")
-	signIn := fmt.Sprintf("token.value = %q; token.form.submit()", s.token("ann", fsm.Viewer, 0))
-	if err := b.Run(signIn, nil); err != nil {
-		t.Fatal(err)
-	}
+	s.signInWith(b, s.token("ann", fsm.Viewer, 0))
 	shows := func(text string) string { return fmt.Sprintf("document.body.innerText.includes(%q)", text) }
 	waitInPage(t, b, shows("photographs"))
 

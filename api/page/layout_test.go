@@ -26,26 +26,36 @@ func TestPagesFitAPhone(t *testing.T) {
 		Name: "documents", Destination: "documents", State: fsm.BucketSucceeded, Found: 1e9,
 		Settings: []client.BucketSetting{{Name: "lifecycle", Outcome: "not copied", Reason: strings.Repeat("not supported ", 9)}},
 	}}})
+	s.respond("/v1/invitations", client.InvitationList{Invitations: []client.Invitation{
+		{ID: "0123456789abcdef", State: client.InvitationOpen, Worker: true, CreatedAt: s.now(), ExpiresAt: s.now()},
+	}})
 	b := startPhone(t)
-	open := func(path string) {
-		t.Helper()
-		if err := b.Go(s.http.URL + path); err != nil {
-			t.Fatal(err)
-		}
-		waitInPage(t, b, fmt.Sprintf("location.href.endsWith(%q) && document.readyState === 'complete'", path))
-	}
-	open("/")
-	signIn := fmt.Sprintf("token.value = %q; token.form.submit()", s.token("administrator", fsm.Admin, 0))
-	if err := b.Run(signIn, nil); err != nil {
-		t.Fatal(err)
-	}
-	waitInPage(t, b, "!!document.getElementById('live')")
-	for _, path := range []string{"/jobs/photographs?class=auth", "/machines", "/settings", "/history", "/"} {
-		open(path)
+	s.signInWith(b, s.token("administrator", fsm.Admin, 0))
+	for _, path := range []string{"/jobs/photographs?class=auth", "/machines", "/machines/node-2/out", "/settings", "/history", "/"} {
+		s.openIn(b, path)
 		if faults, err := b.LayoutFaults(); err != nil || len(faults) > 0 {
 			t.Errorf("LayoutFaults(%s) = %q, %v; want none", path, faults, err)
 		}
 	}
+}
+
+// openIn loads one of the stand's pages in a browser.
+func (s *stand) openIn(b *chromium.Browser, path string) {
+	s.t.Helper()
+	if err := b.Go(s.http.URL + path); err != nil {
+		s.t.Fatal(err)
+	}
+	waitInPage(s.t, b, fmt.Sprintf("location.href.endsWith(%q) && document.readyState === 'complete'", path))
+}
+
+// signInWith signs a browser in, and leaves it at the overview.
+func (s *stand) signInWith(b *chromium.Browser, token string) {
+	s.t.Helper()
+	s.openIn(b, "/")
+	if err := b.Run(fmt.Sprintf("token.value = %q; token.form.submit()", token), nil); err != nil {
+		s.t.Fatal(err)
+	}
+	waitInPage(s.t, b, "!!document.getElementById('live')")
 }
 
 func startPhone(t *testing.T) *chromium.Browser {

@@ -2,20 +2,14 @@ package page
 
 import (
 	"cmp"
+	"crypto/rand"
 	"net/http"
+	"net/url"
+	"slices"
 	"strconv"
-	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 )
-
-// invitation is the response to POST /v1/invitations.
-type invitation struct {
-	Token     string    `json:"token"`
-	Uses      int64     `json:"uses"`
-	ExpiresAt time.Time `json:"expires_at"`
-	Command   string    `json:"command"`
-}
 
 func askToInvite(x *exchange) error {
 	return x.show("invite.html", "Add node", struct{ Uses, Hours string }{
@@ -32,11 +26,33 @@ func invite(x *exchange) error {
 			Status: http.StatusBadRequest, Title: x.t("Enter a positive whole number in both fields."),
 		}
 	}
-	var made invitation
+	var made client.MadeInvitation
 	wanted := map[string]int64{"uses": uses, "ttl_seconds": hours * 3600}
 	if err := x.call(http.MethodPost, "/v1/invitations", wanted, &made); err != nil {
 		return err
 	}
 	x.r.Header.Del("Accept-Encoding") // the compressed size could reveal something about the token
 	return x.show("invitation.html", "Invitation created", &made)
+}
+
+// openInvitations returns the invitations that can still admit a node.
+func (p *Page) openInvitations(r *http.Request, who *visitor) ([]client.Invitation, error) {
+	var list client.InvitationList
+	err := p.get(r, who, "/v1/invitations", &list)
+	return slices.DeleteFunc(list.Invitations, func(v client.Invitation) bool { return v.State != client.InvitationOpen }), err
+}
+
+func askToRevokeInvitation(x *exchange) error {
+	return x.confirm(&confirmation{
+		Title: x.t("Revoke this invitation?"), Subject: x.r.PathValue("id"), Button: x.t("Revoke"), Danger: true,
+		Lines:  []string{x.t("No more machines can join with it. The nodes that have joined stay in the cluster.")},
+		Fields: map[string]string{onceField: rand.Text()}, Back: "/machines",
+	})
+}
+
+func revokeInvitation(x *exchange) error {
+	if err := x.callOnce(http.MethodDelete, "/v1/invitations/"+url.PathEscape(x.r.PathValue("id")), nil, nil); err != nil {
+		return err
+	}
+	return x.redirect("/machines", "Invitation revoked.")
 }

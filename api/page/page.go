@@ -145,6 +145,7 @@ type layoutData struct {
 	Static            bool       // the script does not refresh the page
 	Draft             url.Values // input that has not been saved, without secrets
 	Renew             bool       // show the sign-in form that carries Draft
+	Unrevoked         string     // the value of revokeField, if signing out has failed to revoke the token
 }
 
 // Under reports whether the page is at path or below it.

@@ -52,23 +52,41 @@ var errSignedOut = errors.New("not signed in")
 // visitor returns the user identified by the request's cookie, after checking with the API that the
 // token is still valid.
 func (p *Page) visitor(r *http.Request) (*visitor, error) {
+	s, ok := p.sessionOf(r)
+	if !ok {
+		return nil, errSignedOut
+	}
+	return p.lookupToken(r, s.Bearer)
+}
+
+// sessionOf returns the session in the request's cookie, unless it has expired.
+func (p *Page) sessionOf(r *http.Request) (s session, ok bool) {
 	// another cluster on this host may have set a cookie with the same name
 	for _, c := range r.CookiesNamed(cookieName) {
-		raw, err := base64.RawURLEncoding.DecodeString(c.Value)
-		if err != nil || len(raw) < 48 {
-			continue
+		if s, ok := p.openSession(c.Value, cookieAAD()); ok {
+			return s, true
 		}
-		plain, err := p.cfg.Sealer.Open(raw, cookieAAD())
-		if err != nil {
-			continue
-		}
-		var s session
-		if err := json.Unmarshal(plain, &s); err != nil || p.cfg.Now().Unix() >= s.Ends {
-			continue
-		}
-		return p.lookupToken(r, s.Bearer)
 	}
-	return nil, errSignedOut
+	return s, false
+}
+
+// sealSession returns a session as text that only the cluster can read.
+func (p *Page) sealSession(s session, aad []byte) string {
+	plain, _ := json.Marshal(s) // A string and a number can always be encoded.
+	return base64.RawURLEncoding.EncodeToString(p.cfg.Sealer.Seal(plain, aad))
+}
+
+// openSession returns the session in a result of sealSession, unless it has expired.
+func (p *Page) openSession(sealed string, aad []byte) (s session, ok bool) {
+	raw, err := base64.RawURLEncoding.DecodeString(sealed)
+	if err != nil || len(raw) < 48 {
+		return s, false
+	}
+	plain, err := p.cfg.Sealer.Open(raw, aad)
+	if err != nil || json.Unmarshal(plain, &s) != nil {
+		return s, false
+	}
+	return s, p.cfg.Now().Unix() < s.Ends
 }
 
 // lookupToken returns the visitor for a token. If the token is invalid, the error wraps
@@ -91,9 +109,7 @@ func (p *Page) signIn(w http.ResponseWriter, r *http.Request) {
 	bearer, back := strings.TrimSpace(r.PostForm.Get("token")), r.PostForm.Get("back")
 	code := r.PostForm.Get("code")
 	if bearer == "" && code == "" {
-		p.revokeBrowserToken(r)
-		setCookie(w, r, "", -1)
-		http.Redirect(w, r, "/", http.StatusSeeOther)
+		p.signOut(w, r)
 		return
 	}
 	if code != "" {
@@ -119,10 +135,7 @@ func (p *Page) signIn(w http.ResponseWriter, r *http.Request) {
 	if code != "" && isLocalToken(bearer) {
 		who.ExpiresAt = new(p.cfg.Now().Add(maxLocalLinkAge))
 	}
-	if err := p.startSession(w, r, who); err != nil {
-		p.sendError(w, r, nil, err)
-		return
-	}
+	p.startSession(w, r, who)
 	if !isLocalPath(back) {
 		back = "/"
 	}
@@ -136,33 +149,13 @@ func isLocalToken(bearer string) bool {
 }
 
 // startSession sets the cookie that signs a visitor in.
-func (p *Page) startSession(w http.ResponseWriter, r *http.Request, who *visitor) error {
+func (p *Page) startSession(w http.ResponseWriter, r *http.Request, who *visitor) {
 	lifetime := maxSessionAge
 	if who.ExpiresAt != nil {
 		lifetime = min(lifetime, who.ExpiresAt.Sub(p.cfg.Now()))
 	}
-	plain, err := json.Marshal(session{who.bearer, p.cfg.Now().Add(lifetime).Unix()})
-	if err != nil {
-		return err
-	}
-	setCookie(w, r, base64.RawURLEncoding.EncodeToString(p.cfg.Sealer.Seal(plain, cookieAAD())), max(1, int(lifetime/time.Second)))
-	return nil
-}
-
-// browserTokenPrefix is the name prefix of the tokens that brigade ctl open creates for a single
-// browser.
-const browserTokenPrefix = "browser-"
-
-// revokeBrowserToken revokes the visitor's token at sign-out if it was created for this browser.
-// Other tokens may still be in use elsewhere.
-func (p *Page) revokeBrowserToken(r *http.Request) {
-	who, err := p.visitor(r)
-	if err != nil || !strings.HasPrefix(who.Name, browserTokenPrefix) {
-		return
-	}
-	if _, err := p.call(r, who, http.MethodDelete, "/v1/token", nil, nil, nil); err != nil {
-		p.cfg.Logger.Warn("failed to revoke the browser's token at sign-out", "name", who.Name, "error", err)
-	}
+	s := session{who.bearer, p.cfg.Now().Add(lifetime).Unix()}
+	setCookie(w, r, p.sealSession(s, cookieAAD()), max(1, int(lifetime/time.Second)))
 }
 
 // setCookie sets the session cookie with a lifetime in seconds, which does not depend on the clocks

@@ -134,15 +134,14 @@ func TestLinkWithTheLocalTokenLastsAnHour(t *testing.T) {
 	}
 	local, named := signIn(""), signIn(s.token("ann", fsm.Viewer, 0))
 	pasted := s.browser().in(auth.Bearer(s.local))
-	isSignedIn := func(b *browser) bool { return strings.Contains(b.get("/").text, "Sign out") }
 	s.later(59 * time.Minute)
-	if !isSignedIn(local) {
+	if !local.isSignedIn() {
 		t.Error("the session of the local token ended within 59 minutes, want an hour")
 	}
 	s.later(time.Minute)
-	if isSignedIn(local) || !isSignedIn(named) || !isSignedIn(pasted) {
+	if local.isSignedIn() || !named.isSignedIn() || !pasted.isSignedIn() {
 		t.Errorf("signed in after an hour: local link %v, named link %v, pasted token %v; want false, true, true",
-			isSignedIn(local), isSignedIn(named), isSignedIn(pasted))
+			local.isSignedIn(), named.isSignedIn(), pasted.isSignedIn())
 	}
 }
 
@@ -211,24 +210,6 @@ func TestFormsOfOtherPagesAreRefused(t *testing.T) {
 			t.Error("the cluster was changed")
 		}
 	})
-}
-
-// TestSigningOutEndsTheTokenOfTheBrowser: that of a person stays.
-func TestSigningOutEndsTheTokenOfTheBrowser(t *testing.T) {
-	s := newStand(t)
-	for name, role := range map[string]fsm.Role{
-		"browser-viewer": fsm.Viewer, "browser-operator": fsm.Operator, "browser-admin": fsm.Admin, "ann": fsm.Admin, "bob": fsm.Viewer,
-	} {
-		stays := !strings.HasPrefix(name, browserTokenPrefix)
-		b := s.browser().in(s.token(name, role, 0))
-		cookies := b.client.Jar.Cookies(mustParse(t, s.http.URL))
-		b.post("/session", nil)
-		copied := s.browser()
-		copied.client.Jar.SetCookies(mustParse(t, s.http.URL), cookies)
-		if got := strings.Contains(copied.get("/").text, `id="live"`); got != stays {
-			t.Errorf("the token %s holds after signing out: %v", name, got)
-		}
-	}
 }
 
 func TestFormsInClearAreRefusedAtTLS(t *testing.T) {

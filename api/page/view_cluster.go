@@ -17,6 +17,7 @@ import (
 type machineList struct {
 	client.Freshness
 	Rows            []machineRow
+	Invitations     []client.Invitation // the open ones; only for admins
 	Leader          string
 	Operates, Rules bool
 	Lively          bool
@@ -56,6 +57,12 @@ func readMachines(p *Page, r *http.Request, who *visitor) (any, error) {
 	d := &machineList{Freshness: all.Freshness, Members: countMembers(all.Nodes), NoState: all.StateUnavailable}
 	if !all.Stale { // Every action needs a leader.
 		d.Operates, d.Rules = who.Operates(), who.Rules()
+	}
+	if d.Rules {
+		var err error
+		if d.Invitations, err = p.openInvitations(r, who); err != nil {
+			return nil, err
+		}
 	}
 	// Without a leader, this node's list of voters may be outdated.
 	if all.FailureTolerance != nil && all.Halt == nil {

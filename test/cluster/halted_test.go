@@ -74,34 +74,51 @@ func TestOutdatedVoterAsksForTheLastNode(t *testing.T) {
 	}
 }
 
-// overview signs in with a link from ctl open, and returns the overview page.
-func (n *node) overview(t *testing.T) string {
+// webSession is a session in a node's web UI, without a browser.
+type webSession struct {
+	t       *testing.T
+	base    string
+	cookies []*http.Cookie
+}
+
+// signIn starts a session with a link from ctl open.
+func (n *node) signIn(t *testing.T) *webSession {
 	t.Helper()
 	base, code, _ := strings.Cut(strings.TrimSpace(string(n.must(t, "ctl", "open", "--print"))), "/open#")
-	request := func(method, path, form string, cookies []*http.Cookie) ([]*http.Cookie, string) {
-		r, err := http.NewRequestWithContext(t.Context(), method, base+path, strings.NewReader(form))
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Header = http.Header{
-			"Accept": {"text/html"}, "Content-Type": {"application/x-www-form-urlencoded"}, "Origin": {base},
-		}
-		for _, cookie := range cookies {
-			r.AddCookie(cookie)
-		}
-		resp, err := http.DefaultTransport.RoundTrip(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer resp.Body.Close()
-		body, err := io.ReadAll(resp.Body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return resp.Cookies(), string(body)
+	s := &webSession{t: t, base: base}
+	s.cookies, _ = s.request(http.MethodPost, "/session", url.Values{"code": {code}})
+	return s
+}
+
+// request returns the cookies and the body of a response. It follows no redirect, and keeps the session's cookies.
+func (s *webSession) request(method, path string, form url.Values) ([]*http.Cookie, string) {
+	s.t.Helper()
+	r, err := http.NewRequestWithContext(s.t.Context(), method, s.base+path, strings.NewReader(form.Encode()))
+	if err != nil {
+		s.t.Fatal(err)
 	}
-	session, _ := request(http.MethodPost, "/session", url.Values{"code": {code}}.Encode(), nil)
-	_, page := request(http.MethodGet, "/", "", session)
+	r.Header = http.Header{
+		"Accept": {"text/html"}, "Content-Type": {"application/x-www-form-urlencoded"}, "Origin": {s.base},
+	}
+	for _, cookie := range s.cookies {
+		r.AddCookie(cookie)
+	}
+	resp, err := http.DefaultTransport.RoundTrip(r)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return resp.Cookies(), string(body)
+}
+
+// overview signs in, and returns the overview page.
+func (n *node) overview(t *testing.T) string {
+	t.Helper()
+	_, page := n.signIn(t).request(http.MethodGet, "/", nil)
 	return page
 }
 
@@ -109,11 +126,16 @@ func TestWebUIOpensWithoutALeader(t *testing.T) {
 	parallel(t)
 	c := startNamedCluster(t, 3)
 	survivor, followers := c.leader(t)
+	earlier := survivor.signIn(t)
 	for _, n := range followers {
 		n.proc.Kill()
 	}
 	namesTheVoters := func() bool { return strings.Contains(survivor.overview(t), followers[0].label()) }
 	eventually(t, "the overview names the voters", namesTheVoters)
+	const unrevoked = "the session could not be revoked"
+	if _, page := earlier.request(http.MethodPost, "/session", nil); !strings.Contains(page, unrevoked) {
+		t.Errorf("signing out shows\n%s\nwant %q", page, unrevoked)
+	}
 	for _, limit := range []string{"--role=viewer", "--expires=1m"} { // The node's own token would exceed it.
 		if out, err := survivor.brigade("ctl", "open", "--print", limit); err == nil {
 			t.Errorf("ctl open %s printed %s, want an error", limit, out)
