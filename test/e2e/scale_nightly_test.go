@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
@@ -77,21 +78,24 @@ func TestFigureMemoryIsBounded(t *testing.T) {
 	}
 }
 
-// The replicated state holds decisions: ten times the objects must not make it grow.
+// The replicated state holds decisions: ten times the objects must not make it grow. Only its list of
+// segments does, by one for each commit, until the leader compacts it.
 func TestFigureStateDoesNotGrow(t *testing.T) {
 	parallelInCI(t)
 	small, large := size(20_000, 2_000), size(200_000, 20_000)
-	last, most := map[int]int{}, map[int]int{}
+	sizes := map[int]stateSize{}
 	for _, n := range []int{small, large} {
 		from, to := forgetful(t, fmt.Sprintf("syn%d-1024", n)), forgetful(t, "to")
 		cmd := command{env: append(from.env("SRC"), to.env("DST")...)}
 		cmd.run(t, "import", from.location(""), to.location(""), "--yes").want(t, 0)
-		last[n], most[n] = stateBytes(t, cmd.state)
+		sizes[n] = finalStateSize(t, cmd.state)
 	}
-	// Each finished cut leaves the name of one segment, about 100 bytes; objects leave nothing.
-	record(t, last[large]-last[small] < 200*(large-small)/10_000+4<<10, fmt.Sprintf("replicated state after %d objects, and after %d", small, large),
-		"does not grow with the objects done (200 bytes for 10,000)",
-		fmt.Sprintf("%d bytes, and %d; at most %d, and %d while running", last[small], last[large], most[small], most[large]))
+	const maxGrowth = 1 << 10 // in bytes, for longer numbers
+	record(t, sizes[large].rest-sizes[small].rest < maxGrowth && sizes[large].segments <= fsm.MaxSegments,
+		fmt.Sprintf("replicated state after %d objects, and after %d", small, large),
+		fmt.Sprintf("grows by less than %d bytes, apart from at most %d segments", maxGrowth, fsm.MaxSegments),
+		fmt.Sprintf("%d bytes and %d segments, and %d and %d",
+			sizes[small].rest, sizes[small].segments, sizes[large].rest, sizes[large].segments))
 }
 
 // A whole import of ten files takes less than a second, and the cluster of one is up before the first byte is missed.

@@ -4,6 +4,7 @@ package e2e_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -16,9 +17,14 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// stateBytes replays the log that a run left and returns how large the replicated state was, encoded: at the end, and
-// at most.
-func stateBytes(t *testing.T, state string) (last, most int) {
+// stateSize is the size of the replicated state of one job.
+type stateSize struct {
+	segments int // in the job's list of records
+	rest     int // encoded bytes of everything but that list
+}
+
+// finalStateSize replays the log that a run has left, and measures the resulting state.
+func finalStateSize(t *testing.T, state string) (size stateSize) {
 	t.Helper()
 	folders, err := filepath.Glob(filepath.Join(state, "jobs", "*", "raft"))
 	if err != nil || len(folders) != 1 {
@@ -26,13 +32,6 @@ func stateBytes(t *testing.T, state string) (last, most int) {
 	}
 	m := fsm.NewMachine()
 	restoreNewest(t, m, filepath.Join(folders[0], "snapshots"))
-	size := func() int {
-		var b bytes.Buffer
-		if err := m.Snapshot()(&b); err != nil {
-			t.Fatalf("encode state: %v", err)
-		}
-		return b.Len()
-	}
 	var applied uint64
 	m.Read(func(s *fsm.State) { applied = s.Index() })
 	log, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(folders[0], "raft.db"), MsgpackUseNewTimeFormat: true})
@@ -52,10 +51,19 @@ func stateBytes(t *testing.T, state string) (last, most int) {
 		}
 		if entry.Type == raft.LogCommand {
 			m.Apply(i, entry.Data)
-			most = max(most, size())
 		}
 	}
-	return size(), most
+	var encoded bytes.Buffer
+	if err := m.Snapshot()(&encoded); err != nil {
+		t.Fatalf("encode state: %v", err)
+	}
+	var audit []fsm.Segment
+	m.Read(func(s *fsm.State) { audit = s.Jobs()[0].Audit })
+	list, err := json.Marshal(audit)
+	if err != nil {
+		t.Fatalf("encode segments: %v", err)
+	}
+	return stateSize{segments: len(audit), rest: encoded.Len() - len(list)}
 }
 
 // restoreNewest loads the newest snapshot, if one was taken.
