@@ -1,5 +1,5 @@
 # Builds an image that contains only the brigade binary and CA certificates:
-#   docker build -f deploy/Dockerfile --build-arg VERSION=0.10.0 -t brigade .
+#   docker build -f deploy/Dockerfile --build-arg VERSION=0.11.0 -t brigade .
 # `make packages` builds the same image without Docker.
 FROM golang:1.26 AS build
 ARG VERSION=

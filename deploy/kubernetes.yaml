@@ -102,7 +102,7 @@ spec:
       enableServiceLinks: false # Their variables would start with BRIGADE_, as the node's options do.
       containers:
         - name: brigade
-          image: "brigade:0.10.0"
+          image: "brigade:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - node
@@ -194,7 +194,7 @@ spec:
                     app: brigade
       containers:
         - name: brigade
-          image: "brigade:0.10.0"
+          image: "brigade:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - node

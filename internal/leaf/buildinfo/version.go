@@ -9,7 +9,7 @@ import (
 )
 
 // Release is the version of this source tree. It is used for binaries built without a Stamp.
-const Release = "0.10.0"
+const Release = "0.11.0"
 
 // pseudo matches the end of a Go pseudo-version: the time of an untagged commit and 12 digits of
 // its hash.
