@@ -61,6 +61,7 @@ func TestProseMarksTimes(t *testing.T) {
 		"重试时间为" + at + "。":                   "重试时间为" + marked(at, "2026-03-04 05:06:07 UTC") + "。",
 		"(2026-03-04T13:06:07.25+08:00).":    "(" + marked("2026-03-04T05:06:07.25Z", "2026-03-04 05:06:07.25 UTC") + ").",
 		"until Wed 2026-03-04 22:00 UTC":     "until " + marked("2026-03-04T22:00:00Z", "2026-03-04 22:00:00 UTC"),
+		"Wed 2026-03-04 22:00 Asia/Shanghai": marked("2026-03-04T14:00:00Z", "2026-03-04 14:00:00 UTC"),
 		"until Wed 2026-03-04 22:00 Nowhere": "until Wed 2026-03-04 22:00 Nowhere",
 
 		// Names, values and examples stay as they are.
@@ -112,6 +113,14 @@ func TestProblemsOfferTheActionsThatTheyName(t *testing.T) {
 	}
 	wantAbsent(t, section, "ctl ", "--restart", "ask-pause")
 	wantAbsent(t, problemsFor(false), "ctl ", "href=", "<button")
+}
+
+func TestAdviceOffersTheCutover(t *testing.T) {
+	head := jobHead{jobRow: newRow(&client.Job{ID: "j", State: fsm.Succeeded}), Operates: true}
+	links := head.ActionsFor(problem{Advice: "when the cause has been fixed, run brigade ctl cutover j --step stopped"})
+	if len(links) != 1 || links[0].URL != "/jobs/j/cutover" {
+		t.Errorf("ActionsFor() = %+v, want only a link to the cutover", links)
+	}
 }
 
 func TestEveryControlIsTranslated(t *testing.T) {
