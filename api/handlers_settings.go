@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -36,20 +37,41 @@ func (h *settingHandlers) change(ctx context.Context, in *request) (*response, e
 	if err := decode(in.body, &change); err != nil {
 		return nil, err
 	}
-	var before map[string]string
-	h.state.Read(func(state *fsm.State) { before = maps.Clone(state.Settings()) })
-	if err := cmp.Or(settings.Check(change.Settings), settings.CheckEndpoints(before, change.Settings)); err != nil {
-		return nil, badRequest("%s", err)
-	}
-	sealed, err := settings.Seal(h.sealer, before, change.Settings)
+	sealed, err := h.seal(h.current(), change.Settings)
 	if err != nil {
-		return nil, badRequest("%s", err)
+		return nil, err
 	}
 	if err := h.proposer.propose(ctx, in, "set", settingsTarget(change.Settings), fsm.SetSettings{Settings: sealed}); err != nil {
 		return nil, err
 	}
 	h.log.Info("settings changed", "settings", settingsTarget(change.Settings), "by", in.caller)
 	return h.list(ctx, in)
+}
+
+func (h *settingHandlers) current() (set map[string]string) {
+	h.state.Read(func(state *fsm.State) { set = maps.Clone(state.Settings()) })
+	return set
+}
+
+// seal validates a change to the settings in before, and returns it with its secrets sealed.
+func (h *settingHandlers) seal(before, change map[string]string) (map[string]string, error) {
+	if err := cmp.Or(settings.Check(change), settings.CheckEndpoints(before, change)); err != nil {
+		return nil, invalidSetting(err)
+	}
+	sealed, err := settings.Seal(h.sealer, before, change)
+	if err != nil {
+		return nil, invalidSetting(err)
+	}
+	return sealed, nil
+}
+
+// invalidSetting returns the problem for a rejected change. It names the setting to correct.
+func invalidSetting(err error) error {
+	p := badRequest("%s", err)
+	if invalid, ok := errors.AsType[fieldError](err); ok {
+		p.Field = invalid.Field()
+	}
+	return p
 }
 
 // settingsTarget returns the names of the changed settings. It omits the values, which may be
@@ -65,6 +87,9 @@ type Notices interface {
 	Receivers() []client.NoticeReceiver
 	// Test immediately sends a test notification to each recipient and returns the results.
 	Test(ctx context.Context, receivers []string) []client.NoticeTested
+	// TestUnsaved is like Test, but uses the given settings, whose secrets are sealed. Its results do
+	// not affect Receivers.
+	TestUnsaved(ctx context.Context, set map[string]string, receivers []string) []client.NoticeTested
 }
 
 // noticeTestTimeout allows for slow mail servers and webhooks.
@@ -91,7 +116,16 @@ func (h *settingHandlers) testNotices(ctx context.Context, in *request) (*respon
 	if err := decodeOptional(in.body, &wanted); err != nil {
 		return nil, err
 	}
-	receivers, err := h.testReceivers(wanted)
+	set := h.current()
+	if wanted.Unsaved != nil {
+		// The rules for saving also keep a test from sending a stored secret to another server.
+		sealed, err := h.seal(set, wanted.Unsaved.Settings)
+		if err != nil {
+			return nil, err
+		}
+		set = settings.Apply(set, sealed)
+	}
+	receivers, err := h.testReceivers(set, wanted)
 	if err != nil {
 		return nil, badRequest("%s", err)
 	}
@@ -103,14 +137,19 @@ func (h *settingHandlers) testNotices(ctx context.Context, in *request) (*respon
 	if err := h.proposer.propose(ctx, in, "notice-test", strings.Join(receivers, " "), nil); err != nil {
 		return nil, err
 	}
-	if in.replay == nil {
+	switch {
+	case in.replay != nil:
+	case wanted.Unsaved != nil:
+		h.log.Info("testing unsaved settings", "settings", settingsTarget(wanted.Unsaved.Settings), "by", in.caller)
+		d.Results = append(d.Results, h.notices.TestUnsaved(ctx, set, receivers)...)
+	default:
 		d.Results = append(d.Results, h.notices.Test(ctx, receivers)...)
 	}
 	return &response{document: d}, nil
 }
 
-// testReceivers returns the recipients of a test notification.
-func (h *settingHandlers) testReceivers(wanted client.NoticeTest) (receivers []string, err error) {
+// testReceivers returns the recipients of a test notification under the settings in set.
+func (h *settingHandlers) testReceivers(set map[string]string, wanted client.NoticeTest) (receivers []string, err error) {
 	if h.notices == nil {
 		return nil, fmt.Errorf("notifications are not available on this node")
 	}
@@ -124,13 +163,12 @@ func (h *settingHandlers) testReceivers(wanted client.NoticeTest) (receivers []s
 		}
 		return []string{client.MailReceiver + a.Address}, nil
 	case wanted.Webhook != "":
-		if _, _, ok := settings.WebhookOf(settings.WebhookSetting(wanted.Webhook,
-			settings.WebhookURL)); !ok || h.state.setting(settings.WebhookSetting(wanted.Webhook, settings.WebhookURL)) == "" {
+		if set[settings.WebhookSetting(wanted.Webhook, settings.WebhookURL)] == "" {
 			return nil, fmt.Errorf("webhook %.40q not found; set webhook.NAME.url first", wanted.Webhook)
 		}
 		return []string{client.WebhookReceiver + wanted.Webhook}, nil
 	}
-	to := h.state.setting(settings.MailTo)
+	to := set[settings.MailTo]
 	if to == "" {
 		return nil, fmt.Errorf("no recipient: specify an address or set mail.to")
 	}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"sync"
@@ -32,6 +33,13 @@ func (g *tongue) Test(_ context.Context, receivers []string) (all []client.Notic
 	return all
 }
 
+func (g *tongue) TestUnsaved(ctx context.Context, set map[string]string, receivers []string) []client.NoticeTested {
+	results := g.Test(ctx, receivers)
+	password, _ := settings.Open(lock{}, settings.MailPassword, set[settings.MailPassword]) // The test checks the result.
+	results[0].Server = password + "@" + set[settings.MailHost]
+	return results
+}
+
 // lock is a Sealer that tests can look into: it turns bytes around.
 type lock struct{}
 
@@ -56,6 +64,16 @@ func TestNoticeSettings(t *testing.T) {
 	for _, test := range []struct{ name, value, refusal string }{
 		{"mail.host", "smtp.example.com", ""},
 		{"mail.host", "a b", "setting mail.host"},
+		{"mail.host", "smtp.example.com:587", "the port goes in mail.port"},
+		{"mail.host", "10.0.0.1:25", "the port goes in mail.port"},
+		{"mail.host", "smtp://smtp.example.com", "setting mail.host"},
+		{"mail.host", " smtp.example.com", "setting mail.host"},
+		{"mail.host", "smtp..example.com", "setting mail.host"},
+		{"mail.host", "[::1]:25", "setting mail.host"},
+		{"mail.host", "[::1]", "setting mail.host"},
+		{"mail.host", "fe80::1%eth0", "setting mail.host"},
+		{"mail.host", "::1", ""},
+		{"mail.host", "2001:db8::", ""},
 		{"mail.port", "465", ""},
 		{"mail.port", "0", "integer from 1 to 65535"},
 		{"mail.security", "tls", ""},
@@ -261,4 +279,42 @@ func TestMailPasswordStaysAtItsServer(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestUnsavedSettingsAreTestedByTheRulesForSaving(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.Sealer, c.Notices = lock{}, &tongue{} })
+	saved := map[string]string{"mail.from": "b@test.local", "mail.to": "old@test.local", "mail.host": "old.test", "mail.password": "old"}
+	if _, err := b.client.Set(t.Context(), saved); err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct {
+		change map[string]string
+		want   string // the recipient and the login, or the rejected setting
+	}{
+		{map[string]string{"mail.to": "new@test.local"}, "mail:new@test.local old@old.test"},
+		{map[string]string{"mail.host": "new.test", "mail.password": "new"}, "mail:old@test.local new@new.test"},
+		{map[string]string{"mail.host": "new.test", "mail.password": ""}, "mail:old@test.local @new.test"},
+		{map[string]string{"mail.from": ""}, "mail:old@test.local @old.test"},
+		{map[string]string{"mail.host": "new.test"}, "mail.password"},
+		{map[string]string{"mail.host": "new.test", "mail.password": "***"}, "mail.password"},
+		{map[string]string{"mail.port": "2525"}, "mail.password"},
+		{map[string]string{"mail.security": "none"}, "mail.password"},
+		{map[string]string{"mail.host": "new.test:25"}, "mail.host"},
+	} {
+		done, err := b.client.TestNotices(t.Context(), client.NoticeTest{Unsaved: &client.SettingChange{Settings: test.change}})
+		var got string
+		if problem, ok := errors.AsType[*client.Problem](err); ok {
+			got = problem.Field
+		} else if err == nil {
+			got = done.Results[0].Name + " " + done.Results[0].Server
+		}
+		if got != test.want {
+			t.Errorf("TestNotices(%v) = %q, %v; want %q", test.change, got, err, test.want)
+		}
+	}
+	b.machine.Read(func(s *fsm.State) {
+		if got := s.Setting(settings.MailHost); got != "old.test" {
+			t.Errorf("mail.host after the tests = %q, want old.test", got)
+		}
+	})
 }

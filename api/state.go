@@ -264,11 +264,6 @@ func (s *localState) awaitCommitted(ctx context.Context, timeout time.Duration) 
 	}) == nil
 }
 
-func (s *localState) setting(name string) (value string) {
-	s.Read(func(state *fsm.State) { value = state.Setting(name) })
-	return value
-}
-
 func stateUnavailable(code, reason string) *client.Problem {
 	return problemf(http.StatusServiceUnavailable, code, client.StateUnavailableTitle,
 		"the cluster's state is unavailable: %s", reason)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
 	"errors"
@@ -67,7 +66,7 @@ type Mailer struct {
 }
 
 // String describes the server without revealing the password.
-func (m *Mailer) String() string { return fmt.Sprintf("%s:%d (%s)", m.Host, m.Port, m.Security) }
+func (m *Mailer) String() string { return fmt.Sprintf("%s (%s)", m.address(), m.Security) }
 
 // GoString is like String.
 func (m *Mailer) GoString() string { return m.String() }
@@ -231,18 +230,14 @@ func (m *Mailer) classify(to string, err error) *DeliveryError {
 	var unknown x509.UnknownAuthorityError
 	var hostname x509.HostnameError
 	var expired x509.CertificateInvalidError
-	var dns *net.DNSError
+	var connect *connectError
 	switch {
+	case errors.As(err, &connect):
+		e.Setup, e.Hint = true, m.serverHint(connect.advice)
 	case errors.As(err, &unknown), errors.As(err, &hostname), errors.As(err, &expired):
 		e.Temporary, e.Setup = false, true
 		e.Hint = m.serverHint("set mail.ca_file to the CA certificate for " + m.Host + ", or set mail.host to the name in the server's certificate")
-	case errors.Is(err, errNoGreeting) && m.Security != SecurityTLS:
-		e.Hint = m.serverHint(checkAddress + "; if the port expects TLS at once, as 465 does, set mail.security=tls")
-	case errors.Is(err, errNoGreeting):
-		e.Hint = m.serverHint(checkAddress)
 	case errors.Is(err, errStalled):
-	case errors.As(err, new(tls.RecordHeaderError)):
-		e.Setup, e.Hint = true, m.serverHint("the port does not expect TLS at once; check mail.port, or set mail.security=starttls")
 	case errors.Is(err, errNoMechanism), errors.As(err, new(*loginError)):
 		e.Temporary, e.Setup, e.Hint = isTemporary(err), true, m.loginHint()+", and that mail.security matches the server"
 	case errors.As(err, &sent):
@@ -259,24 +254,17 @@ func (m *Mailer) classify(to string, err error) *DeliveryError {
 		if response.Code == codeLoginRejected || response.Code == 534 || response.Code == 530 {
 			e.Hint = m.loginHint()
 		}
-	case errors.As(err, &dns) && dns.IsNotFound:
-		e.Setup, e.Hint = true, "check mail.host"
-	case strings.Contains(err.Error(), "does not support STARTTLS"): // The library has no error value for it.
-		e.Setup, e.Hint = true, m.serverHint("check mail.port and mail.security")
 	case errors.As(err, new(textproto.ProtocolError)), errors.As(err, new(*net.OpError)), errors.Is(err, io.EOF):
-		e.Hint = m.serverHint(checkAddress) // Nothing listens there, or another kind of server.
+		e.Hint = m.serverHint(checkAddress)
 	}
 	return e
 }
-
-// checkAddress is the advice if no mail server responds.
-const checkAddress = "check mail.host and mail.port"
 
 // serverHint completes the advice to change a setting that selects the server. Such a change would send
 // the password to another server, so it requires the password again.
 func (m *Mailer) serverHint(advice string) string {
 	if m.OAuth == nil && m.Password != "" {
-		return advice + "; give mail.password again in the same command"
+		return advice + "; such a change requires mail.password again"
 	}
 	return advice
 }

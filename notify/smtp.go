@@ -74,23 +74,46 @@ func (m *Mailer) deliver(ctx context.Context, out *gomail.Msg, to string) error 
 // attempt sends a message over a new connection. It logs in with the first of mechanisms that the
 // server offers.
 func (m *Mailer) attempt(ctx context.Context, out *gomail.Msg, mechanisms []string) error {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(m.Host, strconv.Itoa(m.Port)))
+	s, err := m.connect(ctx)
 	if err != nil {
-		return orTimeout(ctx, err, errNoGreeting)
+		return err
 	}
-	defer conn.Close()
+	defer s.conn.Close()
 	// Reads and writes ignore ctx, so close the connection to interrupt them.
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	stop := context.AfterFunc(ctx, func() { _ = s.conn.Close() })
 	defer stop()
-	s, err := m.greet(ctx, conn)
-	if err != nil {
-		return orTimeout(ctx, err, errNoGreeting)
-	}
 	if err := m.login(s, mechanisms); err != nil {
 		return orTimeout(ctx, err, errStalled)
 	}
 	defer s.quit()
 	return orTimeout(ctx, s.sender.SendWithSMTPClient(s.client, out), errStalled)
+}
+
+// connect opens a connection and starts a session on it.
+func (m *Mailer) connect(ctx context.Context) (*smtpSession, error) {
+	if err := m.checkHost(); err != nil {
+		return nil, err
+	}
+	greeting, cancel := greetingContext(ctx)
+	defer cancel()
+	conn, err := new(net.Dialer).DialContext(greeting, "tcp", m.address())
+	if err != nil {
+		return nil, m.explainDial(orTimeout(greeting, err, errNoGreeting))
+	}
+	stop := context.AfterFunc(greeting, func() { _ = conn.Close() })
+	defer stop()
+	s, err := m.greet(greeting, conn)
+	if err != nil {
+		_ = conn.Close()
+		return nil, m.explainGreeting(ctx, orTimeout(greeting, err, errNoGreeting))
+	}
+	return s, nil
+}
+
+func (m *Mailer) address() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.Port)) }
+
+func (m *Mailer) tlsConfig() *tls.Config {
+	return &tls.Config{ServerName: m.Host, RootCAs: m.Roots, MinVersion: tls.VersionTLS12}
 }
 
 // orTimeout returns timeout in place of an error that the deadline of ctx has caused.
@@ -104,7 +127,7 @@ func orTimeout(ctx context.Context, err, timeout error) error {
 
 // greet starts a session on a new connection.
 func (m *Mailer) greet(ctx context.Context, conn net.Conn) (*smtpSession, error) {
-	config := &tls.Config{ServerName: m.Host, RootCAs: m.Roots, MinVersion: tls.VersionTLS12}
+	config := m.tlsConfig()
 	stream, policy := conn, gomail.NoTLS
 	switch m.Security {
 	case SecurityTLS:

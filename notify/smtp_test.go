@@ -162,18 +162,17 @@ func TestSilentOrWrongServerIsNamed(t *testing.T) {
 		security Security
 		want     string
 	}{
-		"silent":           {&oddServer{replies: map[string]string{"": ""}}, SecurityNone, "did not respond; check mail.host and mail.port"},
-		"silent later":     {&oddServer{replies: map[string]string{".": ""}}, SecurityNone, "respond"},
-		"port expects TLS": {&oddServer{useTLS: true}, SecurityStartTLS, "set mail.security=tls"},
-		"port has no TLS":  {&oddServer{}, SecurityTLS, "set mail.security=starttls"},
-		"no STARTTLS":      {&oddServer{}, SecurityStartTLS, "check mail.port and mail.security"},
-		"IMAP server":      {&oddServer{replies: map[string]string{"": "* OK IMAP4rev1 ready\r\n"}}, SecurityNone, "check mail.host and mail.port"},
+		"silent":          {&oddServer{replies: map[string]string{"": ""}}, SecurityNone, "did not respond; check mail.host and mail.port"},
+		"silent later":    {&oddServer{replies: map[string]string{".": ""}}, SecurityNone, "respond"},
+		"port has no TLS": {&oddServer{}, SecurityTLS, "set mail.security=starttls"},
+		"no STARTTLS":     {&oddServer{}, SecurityStartTLS, "does not offer STARTTLS; check mail.port and mail.security"},
+		"IMAP server":     {&oddServer{replies: map[string]string{"": "* OK IMAP4rev1 ready\r\n"}}, SecurityNone, "is not an SMTP server; check mail.host and mail.port"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := test.server.start(t)
 			m.Security = test.security
 			timeout := mailTimeout
-			if strings.HasPrefix(name, "silent") || test.server.useTLS {
+			if strings.HasPrefix(name, "silent") {
 				timeout = 200 * time.Millisecond
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)

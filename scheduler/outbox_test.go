@@ -131,6 +131,29 @@ func TestOutboxOutlivesServers(t *testing.T) {
 	}, with(m))
 }
 
+func TestOutboxRetriesAfterSettingsChange(t *testing.T) {
+	for name, takes := range map[string]time.Duration{"during a backoff": 0, "during a delivery": time.Hour} {
+		m := &mouth{to: []string{"a"}, takes: takes}
+		m.set("a", errors.New("connection refused"))
+		bubble(t, func(t *testing.T, r *rig) {
+			r.post("urgent")
+			after(11 * time.Minute)
+			if takes == 0 {
+				m.set("a", nil)
+			}
+			r.must(fsm.SetSettings{Settings: map[string]string{"mail.port": "587"}})
+			if takes > 0 {
+				after(takes - 11*time.Minute + time.Second) // The delivery with the old settings fails.
+			}
+			m.set("a", nil)
+			after(takes + time.Second)
+			if got := m.heard(); len(got) != 1 {
+				t.Errorf("delivered after a change %s = %q, want one message without a backoff", name, got)
+			}
+		}, with(m))
+	}
+}
+
 // TestOutboxRefused: a receiver that refuses for good is not asked again, and loses nobody else's.
 func TestOutboxRefused(t *testing.T) {
 	m := &mouth{to: []string{"a", "b"}}

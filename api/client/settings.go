@@ -12,6 +12,8 @@ type Setting struct {
 	Value   string `json:"value"`  // The effective value, or *** for a secret that is set.
 	Origin  string `json:"origin"` // One of default, set or guessed (derived from mail.from).
 	Meaning string `json:"meaning"`
+	// For a secret that is set, a text that changes whenever the secret is stored again.
+	Revision string `json:"revision,omitempty"`
 }
 
 // SettingList is the response to GET /v1/settings.
@@ -65,11 +67,13 @@ type NoticeReceiver struct {
 	ProblemAt *time.Time `json:"problem_at,omitempty"`
 }
 
-// NoticeTest is the body of POST /v1/notices/test. If both fields are empty, the test is sent to
-// all of the cluster's email recipients.
+// NoticeTest is the body of POST /v1/notices/test. If To and Webhook are empty, the test is
+// sent to all of the cluster's email recipients.
 type NoticeTest struct {
 	To      string `json:"to,omitempty"`      // An email address.
 	Webhook string `json:"webhook,omitempty"` // The name of a webhook.
+	// A change that applies only to this test. The rules of PUT /v1/settings apply to it.
+	Unsaved *SettingChange `json:"unsaved,omitempty"`
 }
 
 // NoticeTests is the response to POST /v1/notices/test.

@@ -82,13 +82,20 @@ func newStand(t *testing.T) *stand {
 
 type sealer struct{ cipher.AEAD }
 
+// sealedHeader is the version and the key ID with which sealed data begins.
+const sealedHeader = "\x01keyidkey"
+
 func (a sealer) Seal(plain, aad []byte) []byte {
 	nonce := make([]byte, a.NonceSize())
 	rand.Read(nonce)
-	return append(nonce, a.AEAD.Seal(nil, nonce, plain, aad)...)
+	return a.AEAD.Seal(append([]byte(sealedHeader), nonce...), nonce, plain, aad)
 }
 
 func (a sealer) Open(sealed, aad []byte) ([]byte, error) {
+	if len(sealed) < len(sealedHeader)+a.NonceSize() {
+		return nil, errors.New("too short")
+	}
+	sealed = sealed[len(sealedHeader):]
 	return a.AEAD.Open(nil, sealed[:a.NonceSize()], sealed[a.NonceSize():], aad)
 }
 

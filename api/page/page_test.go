@@ -49,7 +49,7 @@ func TestRoles(t *testing.T) {
 		if a := b.get("/history"); (a.StatusCode == http.StatusOK) != c.history || strings.Contains(page.text, `href="/history"`) != c.history {
 			t.Errorf("%s asked for the history: %s", c.role, a.Status)
 		}
-		b.post("/settings", url.Values{"do": {"save"}, settings.MailTo: {id + "@example.com"}})
+		b.post("/settings/edit", url.Values{setPrefix + settings.MailTo: {id + "@example.com"}})
 		set := ""
 		s.machine.Read(func(state *fsm.State) { set = state.Setting(settings.MailTo) })
 		if (set == id+"@example.com") != c.rules {
@@ -199,31 +199,6 @@ func TestLimitsInPlace(t *testing.T) {
 	}
 }
 
-func TestSettingsAreSavedOneByOne(t *testing.T) {
-	s := newStand(t)
-	b := s.browser().in(s.token("ann", fsm.Admin, 0))
-	b.post("/settings", url.Values{"do": {"save"}, settings.MailFrom: {"brigade@example.com"},
-		settings.MailHost: {"mail.example.com"}, settings.MailPassword: {"opensesame"}, settings.MailTo: {""}})
-	if text := b.get("/settings").text; !strings.Contains(text, "brigade@example.com") || strings.Contains(text, "opensesame") || !strings.Contains(text, "unchanged") {
-		t.Error("the page does not show what is set, or shows the password")
-	}
-	a := b.post("/settings", url.Values{"do": {"save"}, settings.MailFrom: {"brigade@example.com"}, settings.MailHost: {"mail.example.com"}, settings.MailPassword: {""}})
-	if !strings.Contains(a.text, "No changes were made.") {
-		t.Errorf("nothing was changed, and it says: %s", a.text)
-	}
-	b.post("/settings", url.Values{"do": {"save"}, settings.MailFrom: {"brigade@example.com"}, settings.MailLanguage: {"zh"}})
-	b.post("/settings", url.Values{"do": {"save"}, settings.MailFrom: {"brigade@example.com"}, settings.MailLanguage: {""}})
-	s.machine.Read(func(state *fsm.State) {
-		if state.Setting(settings.MailLanguage) != "" || state.Setting(settings.MailPassword) == "" || state.Setting(settings.MailFrom) == "" {
-			t.Errorf("the settings are %v", state.Settings())
-		}
-	})
-	test := url.Values{"do": {"test"}, "to": {"ann@example.com"}}
-	if a := b.post("/settings", test); a.StatusCode != http.StatusBadRequest || !strings.Contains(a.text, "notifications are not available") {
-		t.Errorf("a test without anybody to send it: %s", a.Status)
-	}
-}
-
 func TestDownloads(t *testing.T) {
 	s := newStand(t)
 	s.addJob("j", map[string]any{"id": "j"})
@@ -327,9 +302,6 @@ func TestEveryWordIsTranslated(t *testing.T) {
 		for _, s := range g.Settings {
 			note(s.label)
 		}
-	}
-	for _, f := range mailFields() {
-		note(f.Label)
 	}
 	for _, state := range []fsm.JobState{fsm.Pending, fsm.Running, fsm.Paused, fsm.Waiting, fsm.Succeeded, fsm.Failed, fsm.Canceled} {
 		note(string(state))

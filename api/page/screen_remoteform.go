@@ -33,6 +33,9 @@ type remoteForm struct {
 	values map[string]string // the posted fields, on top of the stored settings
 	errs   map[string]string // by field name
 
+	revision string            // the current revision of the stored remote; "" for a new one
+	stored   map[string]string // its settings by field name, with secrets masked
+
 	job    map[string]string       // the hidden fields of the job's form; nil on the remote's own page
 	saved  func(name string) error // responds once the remote is stored
 	failed []client.RemoteCheck    // the checks that kept it from being stored
@@ -49,29 +52,37 @@ func withRemoteForm(step func(*remoteForm) error) func(*exchange) error {
 }
 
 func loadRemoteForm(x *exchange) (*remoteForm, error) {
-	r := &remoteForm{exchange: x, name: x.r.PathValue("name"), vendor: vendorByID(x.form.Get("vendor"))}
+	r := &remoteForm{exchange: x, name: x.r.PathValue("name"), errs: map[string]string{}}
 	r.saved = func(name string) error { return x.redirect(remotePage(name), "Remote saved.") }
 	var stored client.Remote
 	if r.name != "" {
-		if err := x.get("/v1"+remotePage(r.name), &stored); err != nil {
+		err := x.get("/v1"+remotePage(r.name), &stored)
+		switch {
+		case hasCode(err, client.CodeNoRemote) && x.form != nil:
+			r.name = "" // The input survives as a new remote.
+		case err != nil:
 			return nil, err
 		}
-		r.vendor = cmp.Or(r.vendor, vendorOf(stored.Definition), vendorByID("other"))
 	}
-	r.values = map[string]string{"revision": stored.Revision, "options": ""}
-	for _, name := range slices.Sorted(maps.Keys(stored.Definition.Options)) {
-		r.values["options"] += name + "=" + stored.Definition.Options[name] + "\n"
+	r.revision, r.stored = stored.Revision, remoteValues(stored.Definition)
+	if r.name != "" {
+		r.stored["vendor"] = cmp.Or(vendorOf(stored.Definition), vendorByID("other")).ID
 	}
-	for name, value := range remoteFields(&stored.Definition) {
-		r.values[name] = *value
-	}
-	for name, value := range r.values {
-		if x.form.Has(name) && x.input(name) != strings.TrimSpace(value) {
-			r.values[name] = x.input(name)
-		}
-	}
-	x.restoreSecrets(heldRemoteField, r.values)
+	r.mergeInput()
+	r.vendor = vendorByID(r.values["vendor"])
 	return r, nil
+}
+
+// remoteValues returns the values of the form's fields for a definition.
+func remoteValues(d client.RemoteDefinition) map[string]string {
+	values := map[string]string{"vendor": "", "options": ""}
+	for _, name := range slices.Sorted(maps.Keys(d.Options)) {
+		values["options"] += name + "=" + d.Options[name] + "\n"
+	}
+	for name, value := range remoteFields(&d) {
+		values[name] = *value
+	}
+	return values
 }
 
 // post handles the button that was pressed.
@@ -79,7 +90,8 @@ func (r *remoteForm) post() error {
 	if r.form.Get("do") == "vendors" && r.name == "" {
 		r.vendor = vendor{}
 	}
-	if r.vendor.ID == "" || !r.form.Has("name") {
+	wasRemoved := r.isOutdated() && r.name == ""
+	if r.vendor.ID == "" || !r.form.Has("name") || wasRemoved {
 		return r.showForm()
 	}
 	return r.save()
@@ -87,6 +99,9 @@ func (r *remoteForm) post() error {
 
 // showForm shows the vendors or, once one is chosen, the fields.
 func (r *remoteForm) showForm() error {
+	if r.isOutdated() {
+		r.explainOutdated()
+	}
 	hidden := map[string]string{}
 	maps.Copy(hidden, r.job)
 	data := map[string]any{"Hidden": hidden, "InJob": r.job != nil, "New": r.name == "", "Failed": r.failed}
@@ -109,7 +124,13 @@ func (r *remoteForm) showForm() error {
 		}
 		return isRemoteSecret(name) || strings.Contains(r.values[name], "PRIVATE KEY")
 	})
-	hidden[heldRemoteField], hidden["revision"] = held, r.values["revision"]
+	hidden[heldRemoteField] = held
+	if r.name != "" {
+		hidden["revision"] = r.revision
+		for name, value := range r.stored {
+			hidden[wasPrefix+name] = value
+		}
+	}
 	if r.notice != nil && r.notice.Bad {
 		shown["endpoint"] = maskURLs(shown["endpoint"])
 	}
@@ -207,12 +228,14 @@ func (r *remoteForm) save() error {
 		r.status, r.notice = http.StatusUnprocessableEntity, &notice{Bad: true, Text: r.t("The connection test failed, so the remote was not saved.")}
 		return r.showForm()
 	case r.name != "":
-		_, err = r.p.call(r.r, r.who, http.MethodPut, "/v1"+remotePage(r.name), map[string]string{"If-Match": r.values["revision"]}, d, nil)
+		_, err = r.p.call(r.r, r.who, http.MethodPut, "/v1"+remotePage(r.name), map[string]string{"If-Match": r.baseRevision()}, d, nil)
 	default:
 		err = r.call(http.MethodPost, "/v1/remotes", d, nil)
 	}
 	problem, ok := errors.AsType[*client.Problem](err)
 	switch {
+	case hasCode(err, client.CodeOutdated), hasCode(err, client.CodeNoRemote):
+		return withRemoteForm((*remoteForm).showForm)(r.exchange)
 	case ok && remoteFieldOf(problem) != "":
 		return r.reject(problem.Status, remoteFieldOf(problem), TranslateMessage(r.lang, problem.Error(), problem.Message))
 	case ok:
@@ -230,7 +253,7 @@ func (r *remoteForm) save() error {
 
 func (r *remoteForm) reject(status int, field, text string) error {
 	r.status, r.notice = status, &notice{Bad: true, Text: r.t("Correct the marked fields.")}
-	r.errs = map[string]string{field: text}
+	r.errs[field] = text
 	return r.showForm()
 }
 

@@ -195,7 +195,7 @@ func TestFormsOfOtherPagesAreRefused(t *testing.T) {
 		"a lie":            func(h http.Header) { h.Set("Sec-Fetch-Site", "cross-site") },
 	} {
 		for path, form := range map[string]url.Values{
-			"/jobs/photos": {"do": {"pause"}}, "/machines/" + ownNode + "/drain": {}, "/settings": {"mail.to": {"a@example.com"}}, "/session": {"token": {token}},
+			"/jobs/photos": {"do": {"pause"}}, "/machines/" + ownNode + "/drain": {}, "/settings/edit": {"set:mail.to": {"a@example.com"}}, "/session": {"token": {token}},
 		} {
 			if a := b.do(http.MethodPost, path, form, change); a.StatusCode != http.StatusForbidden || len(a.Cookies()) > 0 {
 				t.Errorf("POST %s from %s = %s, want 403 with no cookies", path, name, a.Status)

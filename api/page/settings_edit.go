@@ -1,6 +1,8 @@
 package page
 
 import (
+	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -15,52 +17,138 @@ import (
 
 func settingScreens() []screen {
 	secret := func(field string) bool {
-		return settings.IsSecret(strings.TrimPrefix(field, "set:"))
+		return settings.IsSecret(strings.TrimPrefix(field, setPrefix))
 	}
-	scrub := func(form url.Values) { form.Set("added", withoutSecretSettings(form.Get("added"))) }
+	scrub := func(form url.Values) { form.Set(addedField, withoutSecretSettings(form.Get(addedField))) }
 	return []screen{
-		{pattern: "/settings/edit", role: fsm.Admin, get: showSettingsForm, post: saveSettingsForm, secret: secret, scrub: scrub},
+		{
+			pattern: "/settings/edit", role: fsm.Admin, secret: secret, scrub: scrub,
+			get: withSettingsForm((*settingsForm).showForm), post: withSettingsForm((*settingsForm).post),
+		},
 		{pattern: "/settings/snapshot", role: fsm.Admin, get: downloadSnapshot},
 	}
 }
 
-// settingInput is one setting in the form. Was is the value that the form first showed.
-type settingInput struct {
-	labeledSetting
-	Input, Was string
-	Secret     bool
-	Choices    []string // nil if the value is free text
-}
-
-func showSettingsForm(x *exchange) error {
-	var all client.SettingList
-	if err := x.get("/v1/settings", &all); err != nil {
+// post handles the button that was pressed.
+func (f *settingsForm) post() error {
+	step := f.save
+	if f.form.Get("do") == "test" {
+		step = f.testMail
+	}
+	err := step()
+	problem, ok := errors.AsType[*client.Problem](err)
+	if !ok || settings.CheckValue(problem.Field, "") != nil { // The problem names no setting.
 		return err
 	}
-	var d struct {
-		Groups []settingGroup[settingInput]
-		Added  string
+	text := TranslateMessage(f.lang, problem.Error(), problem.Message)
+	if settings.RouteOf(problem.Field) != nil {
+		text = f.t("The mail server or its encryption has changed, so enter this secret again.")
 	}
-	for _, g := range groupSettings(all.Settings) {
-		inputs := settingGroup[settingInput]{ID: g.ID, Title: g.Title}
-		for _, s := range g.Settings {
-			inputs.Settings = append(inputs.Settings, newSettingInput(x, s))
-		}
-		d.Groups = append(d.Groups, inputs)
-	}
-	d.Added = withoutSecretSettings(x.form.Get("added"))
-	return x.show("settings_edit.html", "Change settings", d)
+	f.mark(problem.Field, text)
+	return f.reject()
 }
 
-func newSettingInput(x *exchange, s labeledSetting) settingInput {
-	in := settingInput{labeledSetting: s, Secret: settings.IsSecret(s.Name)}
-	in.Meaning = catalog.Help.Text(x.lang, s.Meaning)
+// save sends only the settings that the user edited, so that it does not undo another user's changes.
+func (f *settingsForm) save() error {
+	change := f.change()
+	f.markInvalid(change)
+	f.markMalformedLines()
 	switch {
-	case x.form.Has("set:"+s.Name) && !in.Secret:
-		in.Input, in.Was = x.form.Get("set:"+s.Name), x.form.Get("was:"+s.Name)
-	case s.Origin == "set":
-		in.Input, in.Was = s.Value, s.Value
+	case len(f.errs) > 0:
+		return f.reject()
+	case len(change) == 0:
+		return f.redirect("/settings", "No changes were made.")
 	}
+	if err := f.call(http.MethodPut, "/v1/settings", client.SettingChange{Settings: change}, nil); err != nil {
+		return err
+	}
+	return f.redirect("/settings", "Settings saved.")
+}
+
+// testMail sends a test email with the values in the form.
+func (f *settingsForm) testMail() (err error) {
+	change := f.change()
+	maps.DeleteFunc(change, func(name, _ string) bool { return !strings.HasPrefix(name, "mail.") })
+	f.markInvalid(change)
+	values := f.values()
+	maps.Copy(values, change)
+	if values[settings.MailFrom] == "" {
+		f.mark(settings.MailFrom, f.t("Enter a sender to send email."))
+	}
+	if values[settings.MailTo] == "" {
+		f.mark(settings.MailTo, f.t("Enter a recipient for the test."))
+	}
+	if len(f.errs) > 0 {
+		return f.reject()
+	}
+	var test client.NoticeTest
+	if len(change) > 0 {
+		test.Unsaved = &client.SettingChange{Settings: change}
+	}
+	f.tested, err = f.p.sendTestMail(f.r, f.who, test)
+	if err != nil {
+		return err
+	}
+	return f.showForm()
+}
+
+// reject shows the form with its marked fields.
+func (f *settingsForm) reject() error {
+	f.status, f.notice = http.StatusBadRequest, &notice{Bad: true, Text: f.t("Correct the marked fields.")}
+	if f.hasConflict {
+		f.status = http.StatusConflict
+		f.notice.Text = f.t("Someone else has changed the marked settings. Nothing was saved. Check them, then try again.")
+	}
+	return f.showForm()
+}
+
+// values returns the current settings with the user's edits on top.
+func (f *settingsForm) values() map[string]string {
+	values := map[string]string{}
+	for name, s := range f.stored {
+		values[name] = s.Value
+	}
+	maps.Copy(values, f.edits)
+	return values
+}
+
+// settingInput is one setting in the form. Was identifies the stored value that it is shown for.
+type settingInput struct {
+	labeledSetting
+	Input, Was, Error string
+	Secret, Focus     bool
+	Choices           []string // nil if the value is free text
+}
+
+func (f *settingsForm) showForm() error {
+	shown, held := f.holdSecrets(heldField, f.values(), settings.IsSecret)
+	added, heldAdded := holdAddedSecrets(f.added)
+	var groups []settingGroup[settingInput]
+	focused := false
+	for _, g := range groupSettings(f.all) {
+		inputs := settingGroup[settingInput]{ID: g.ID, Title: g.Title}
+		for _, s := range g.Settings {
+			in := f.newInput(s, shown[s.Name])
+			if in.Error != "" {
+				in.Input, in.Focus = maskURLs(in.Input), !focused
+				focused = true
+			}
+			inputs.Settings = append(inputs.Settings, in)
+		}
+		groups = append(groups, inputs)
+	}
+	return f.show("settings_edit.html", "Change settings", map[string]any{
+		"Groups": groups, "Tested": f.tested,
+		"Added": added, "AddedError": f.errs[addedField], "AddedFocus": !focused, "HoldsAdded": len(heldAdded) > 0,
+		"Hidden": map[string]string{heldField: held, heldAddedField: f.sealField(heldAddedField, heldAdded)},
+	})
+}
+
+func (f *settingsForm) newInput(s labeledSetting, value string) settingInput {
+	in := settingInput{
+		labeledSetting: s, Input: value, Was: f.version(s.Name), Error: f.errs[s.Name], Secret: settings.IsSecret(s.Name),
+	}
+	in.Meaning = catalog.Help.Text(f.lang, s.Meaning)
 	for _, h := range settings.Helps() {
 		if _, ok := (settingName{key: h.Name}).match(s.Name); ok && wordList.MatchString(h.Allowed) {
 			in.Choices = strings.Split(h.Allowed, ", ")
@@ -75,46 +163,7 @@ func newSettingInput(x *exchange, s labeledSetting) settingInput {
 // wordList matches the allowed values of a setting that has only a few, such as "on, off".
 var wordList = lazyre.New(`^\w+(, \w+)+$`)
 
-// saveSettingsForm sends only the settings that the user edited, so that it does not undo another
-// user's changes.
-func saveSettingsForm(x *exchange) error {
-	change := map[string]string{}
-	for field := range x.form {
-		name, ok := strings.CutPrefix(field, "set:")
-		if value := strings.ReplaceAll(x.form.Get(field), "\r\n", "\n"); ok && x.form.Get(field) != x.form.Get("was:"+name) {
-			change[name] = value
-		}
-	}
-	for line := range strings.Lines(x.form.Get("added")) {
-		name, value, ok := strings.Cut(strings.TrimSpace(line), "=")
-		if ok && value != "" {
-			change[strings.TrimSpace(name)] = strings.TrimSpace(value)
-		} else if name != "" {
-			return &client.Problem{Status: http.StatusBadRequest, Title: x.t("Write each added setting as NAME=VALUE.")}
-		}
-	}
-	if len(change) == 0 {
-		return x.redirect("/settings", "No changes were made.")
-	}
-	if err := x.call(http.MethodPut, "/v1/settings", client.SettingChange{Settings: change}, nil); err != nil {
-		return err
-	}
-	return x.redirect("/settings", "Settings saved.")
-}
-
 // Multiline reports whether the value needs a text area, as a certificate does.
 func (s settingInput) Multiline() bool {
 	return strings.Contains(s.Input, "\n") || strings.Contains(s.Meaning, "PEM")
-}
-
-// withoutSecretSettings removes the values from lines of NAME=VALUE, except those of endpoints.
-func withoutSecretSettings(text string) string {
-	var b strings.Builder
-	for line := range strings.Lines(text) {
-		if name, _, ok := strings.Cut(line, "="); ok && !strings.HasPrefix(name, "endpoint.") {
-			line = name + "=\n"
-		}
-		b.WriteString(line)
-	}
-	return b.String()
 }

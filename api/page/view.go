@@ -39,7 +39,7 @@ func views() map[string]view {
 		"/jobs/{id}": {"job.html", func(r *http.Request) string { return r.PathValue("id") }, readJob, changeJob},
 		"/machines":  {"machines.html", named("Nodes"), readMachines, nil},
 		"/history":   {"history.html", named("History"), readHistory, nil},
-		"/settings":  {"settings.html", named("Settings"), readSettings, changeSettings},
+		"/settings":  {"settings.html", named("Settings"), readSettingsView, testSavedMail},
 	}
 }
 

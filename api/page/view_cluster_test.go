@@ -15,7 +15,7 @@ import (
 func TestCertificateKeepsItsLines(t *testing.T) {
 	const pem = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"
 	for _, value := range []string{pem, strings.ReplaceAll(pem, "\n", "\r\n")} {
-		d := &settingList{Rest: []client.Setting{{Name: settings.MailCA, Value: value}}}
+		d := &settingsView{Groups: groupSettings([]client.Setting{{Name: settings.MailCA, Value: value}})}
 		wantVisible(t, rendered(t, "settings.html", d), pem)
 	}
 }

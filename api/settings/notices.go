@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -84,7 +85,7 @@ func noticeSettings() []definition {
 	return []definition{
 		{MailCA, "system CAs", "CA certificate used to verify the SMTP server, in PEM format", "PEM certificates, at most 4000 bytes", isPEM},
 		{MailFrom, "not set", "sender address; required for sending email", "an email address such as brigade@example.com", isAddress},
-		{MailHost, "derived from mail.from", "SMTP server", "a host name or IP address", isHost},
+		{MailHost, "derived from mail.from", "SMTP server", "a host name or IP address alone; the port goes in mail.port", isHost},
 		{MailLanguage, "en", "language of notifications", strings.Join(notify.Languages(), ", "), oneOf(notify.Languages()...)},
 		{MailOAuthClientID, "not set", "OAuth client ID; if set, Brigade logs in to the SMTP server with XOAUTH2", "a single line of 1 to 256 bytes", isLine(256)},
 		{MailOAuthClientSecret, "not set", "OAuth client secret", "1 to 2000 bytes", isSecret},
@@ -139,9 +140,15 @@ func isAddress(v string) bool {
 	return err == nil && len(v) <= MaxAddress
 }
 
-var hostName = lazyre.New(`^[a-zA-Z0-9]([a-zA-Z0-9.:_-]{0,251}[a-zA-Z0-9])?$`)
+var hostName = lazyre.New(`^[a-zA-Z0-9]([a-zA-Z0-9._-]{0,251}[a-zA-Z0-9])?$`)
 
-func isHost(v string) bool { return hostName.MatchString(v) || v == "::1" }
+// isHost accepts a host name or an IP address, without a scheme, brackets, a zone or a port.
+func isHost(v string) bool {
+	if ip, err := netip.ParseAddr(v); err == nil {
+		return ip.Zone() == ""
+	}
+	return hostName.MatchString(v) && !strings.Contains(v, "..")
+}
 
 func isPEM(v string) bool {
 	if len(v) > maxPEM {

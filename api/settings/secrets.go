@@ -2,9 +2,10 @@ package settings
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api/internal/wire"
@@ -30,6 +31,12 @@ func IsSecret(name string) bool {
 	return slices.Contains(mailSecrets(), name) || ok && (field == WebhookURL || field == WebhookSecret)
 }
 
+// revisionOf identifies a sealed value. Sealing is randomized, so it reveals nothing of the secret.
+func revisionOf(sealed string) string {
+	sum := sha256.Sum256([]byte(sealed))
+	return hex.EncodeToString(sum[:8])
+}
+
 // Seal returns a copy of change with its secrets sealed. before holds the current settings. Seal
 // also validates each changed webhook as a whole, because whether an address is allowed depends on
 // two settings.
@@ -44,27 +51,21 @@ func Seal(sealer Sealer, before, change map[string]string) (map[string]string, e
 		}
 		sealed[name] = value
 	}
-	after := map[string]string{}
-	maps.Copy(after, before)
-	for name, value := range sealed {
-		if after[name] = value; value == "" {
-			delete(after, name)
-		}
-	}
+	after := Apply(before, sealed)
 	for _, secret := range mailSecrets() {
 		if err := guardMailSecret(secret, before, after, sealed); err != nil {
-			return nil, err
+			return nil, fieldError{secret, err}
 		}
 	}
 	if err := checkMailOAuth(after, change); err != nil {
-		return nil, err
+		return nil, fieldError{MailSecurity, err}
 	}
 	if n := len(namesIn(after, WebhookOf)); n > maxWebhooks {
 		return nil, fmt.Errorf("too many webhooks: %d (maximum %d)", n, maxWebhooks)
 	}
 	for _, name := range namesIn(change, WebhookOf) {
 		if err := checkWebhook(sealer, name, after); err != nil {
-			return nil, fmt.Errorf("webhook %s: %w", name, err)
+			return nil, fieldError{WebhookSetting(name, WebhookURL), fmt.Errorf("webhook %s: %w", name, err)}
 		}
 	}
 	return sealed, nil
@@ -118,6 +119,15 @@ func mailRoute(secret string) []string {
 	return route
 }
 
+// RouteOf returns the settings that may select the server for a mail secret. It returns nil for any
+// other setting.
+func RouteOf(name string) []string {
+	if !slices.Contains(mailSecrets(), name) {
+		return nil
+	}
+	return append(mailRoute(name), MailFrom)
+}
+
 // mailSecrets returns the names of the secret mail settings.
 func mailSecrets() []string {
 	return []string{MailPassword, MailOAuthClientSecret, MailOAuthRefreshToken}
@@ -141,6 +151,10 @@ func guardMailSecret(secret string, before, after, change map[string]string) err
 	}
 	route := mailRoute(secret)
 	if !slices.ContainsFunc(route, func(name string) bool { return effectiveMail(before, name) != effectiveMail(after, name) }) {
+		return nil
+	}
+	if before[MailFrom] != "" && after[MailFrom] == "" { // Turning email off needs no password.
+		change[secret] = ""
 		return nil
 	}
 	what, noun := MailFrom, "it"

@@ -117,7 +117,7 @@ func List(set map[string]string) []client.Setting {
 		s := client.Setting{Name: k.name, Value: k.fallback, Origin: "default", Meaning: k.meaning}
 		switch v := set[k.name]; {
 		case v != "" && IsSecret(k.name):
-			s.Value, s.Origin = Masked, "set"
+			s.Value, s.Origin, s.Revision = Masked, "set", revisionOf(v)
 		case v != "":
 			s.Value, s.Origin = v, "set"
 		case guessed[k.name] != "":
@@ -138,19 +138,36 @@ func Check(change map[string]string) error {
 		return fmt.Errorf("no settings were given")
 	}
 	for _, name := range slices.Sorted(maps.Keys(change)) {
-		k, known := lookup(name)
-		switch value := change[name]; {
-		case !known:
-			return unknownSetting(name)
-		case value == Masked && IsSecret(name):
-			return fmt.Errorf("setting %s: %s is only a placeholder for the hidden secret; provide the actual value", name, value)
-		case value != "" && !k.valid(value) && (IsSecret(name) || len(value) > 100 || hasPassword.MatchString(value)):
-			return fmt.Errorf("setting %s: invalid value; allowed: %s", name, k.allowed)
-		case value != "" && !k.valid(value):
-			return fmt.Errorf("setting %s: invalid value %q; allowed: %s", name, value, k.allowed)
+		if err := CheckValue(name, change[name]); err != nil {
+			return fieldError{wire.Sanitize(name, wire.MaxEcho), err}
 		}
 	}
 	return nil
+}
+
+// CheckValue returns an error if a setting is unknown or its value is invalid.
+func CheckValue(name, value string) error {
+	k, known := lookup(name)
+	switch {
+	case !known:
+		return unknownSetting(name)
+	case value == Masked && IsSecret(name):
+		return fmt.Errorf("setting %s: %s is only a placeholder for the hidden secret; provide the actual value", name, value)
+	case value == "" || k.valid(value):
+		return nil
+	case IsSecret(name) || len(value) > 100 || hasPassword.MatchString(value):
+		return fmt.Errorf("setting %s: invalid value; allowed: %s", name, k.allowed)
+	}
+	return fmt.Errorf("setting %s: invalid value %q; allowed: %s", name, value, k.allowed)
+}
+
+// Apply returns the settings that result from a change.
+func Apply(set, change map[string]string) map[string]string {
+	after := map[string]string{}
+	maps.Copy(after, set)
+	maps.Copy(after, change)
+	maps.DeleteFunc(after, func(_, value string) bool { return value == "" })
+	return after
 }
 
 // unknownSetting returns an error that suggests a similar name, or lists all names if none is
@@ -254,7 +271,7 @@ func CheckEndpoints(set, change map[string]string) error {
 			url = set[key]
 		}
 		if url == "" {
-			return fmt.Errorf("setting %s: endpoint %s is not defined; set %s as well", setting, name, key)
+			return fieldError{setting, fmt.Errorf("setting %s: endpoint %s is not defined; set %s as well", setting, name, key)}
 		}
 	}
 	return nil

@@ -1,6 +1,8 @@
 package jobstatus
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -11,10 +13,14 @@ import (
 const rejectionShownFor = time.Hour
 
 // Undelivered returns the recipients whose notifications cannot be delivered. No notification can
-// report that, so the status of jobs does.
+// report that, so the status of jobs does. Without a sender, email is turned off and cannot fail.
 func Undelivered(d *client.NoticeStatus, now time.Time) (failing []client.NoticeReceiver) {
+	mailIsOff := slices.ContainsFunc(d.Settings, func(s client.Setting) bool {
+		return s.Name == "mail.from" && s.Origin != "set"
+	})
 	for _, r := range d.Receivers {
-		if r.Problem == "" {
+		isOff := mailIsOff && strings.HasPrefix(r.Name, client.MailReceiver)
+		if r.Problem == "" || isOff {
 			continue
 		}
 		recent := r.ProblemAt != nil && now.Sub(*r.ProblemAt) < rejectionShownFor

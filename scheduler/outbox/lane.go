@@ -40,6 +40,7 @@ type lane struct {
 	sent     []time.Time   // delivery times within the last hour, oldest first
 	backoff  time.Duration // current delay after a failure, or 0 if the last delivery succeeded
 	retryAt  time.Time     // end of the backoff
+	retryNow bool          // a failure of the message in flight starts no backoff
 }
 
 // dueNotice is a notice that may be sent now.
@@ -89,6 +90,9 @@ func (l *lane) finish(now time.Time, err error) {
 		l.sent, l.backoff = append(l.sent, now), 0
 		return
 	}
+	if l.retryNow {
+		return
+	}
 	// Package backoff does not expose the current delay, which the outbox logs.
 	shortest, longest := minBackoff, MaxBackoff
 	if errors.Is(err, ErrThrottled) {
@@ -96,6 +100,11 @@ func (l *lane) finish(now time.Time, err error) {
 	}
 	l.backoff = min(max(2*l.backoff, shortest), longest)
 	l.retryAt = now.Add(l.backoff)
+}
+
+// endBackoff lets the lane send at once, or as soon as the message in flight has failed.
+func (l *lane) endBackoff() {
+	l.backoff, l.retryAt, l.retryNow = 0, time.Time{}, l.sending
 }
 
 // idle reports whether the lane has no message in flight and none that counts toward the hourly

@@ -68,6 +68,7 @@ type outbox struct {
 	quotas   map[string]*quota // by recipient
 	results  chan deliveryResult
 	inFlight int
+	settings map[string]string // the cluster settings in the last round
 }
 
 // deliveryResult is the outcome of sending one message.
@@ -100,6 +101,7 @@ func Run(ctx context.Context, cfg Config) {
 // the next round.
 func (o *outbox) round(ctx context.Context) time.Duration {
 	now := o.cfg.Now()
+	o.retryIfSettingsChanged()
 	due, finished, next := o.collect(now)
 	if len(finished) > 0 {
 		if err := o.cfg.Acknowledge(ctx, fsm.AckNotices{IDs: finished, Final: true}); err != nil && ctx.Err() == nil {
@@ -133,12 +135,26 @@ func (o *outbox) round(ctx context.Context) time.Duration {
 			combined = q.take(now, id.critical, len(notices))
 		}
 		message := l.nextMessage(notices, combined)
-		l.sending = true
+		l.sending, l.retryNow = true, false
 		o.inFlight++
 		// Run waits for this goroutine.
 		go func() { o.results <- deliveryResult{id, o.deliver(ctx, id.receiver, message)} }()
 	}
 	return max(next.Sub(now), 0)
+}
+
+// retryIfSettingsChanged ends every backoff after a change of the settings, which may have removed
+// its cause.
+func (o *outbox) retryIfSettingsChanged() {
+	o.cfg.Machine.Read(func(s *fsm.State) {
+		if maps.Equal(s.Settings(), o.settings) {
+			return
+		}
+		o.settings = maps.Clone(s.Settings())
+		for _, l := range o.lanes {
+			l.endBackoff()
+		}
+	})
 }
 
 // quotaOf returns the quota of a recipient, or nil if it has no rate limit.

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -184,6 +185,9 @@ func (p *config) receivers() (names []string) {
 	}
 	return names
 }
+
+// isReceiver reports whether a recipient is cluster-wide.
+func (p *config) isReceiver(name string) bool { return slices.Contains(p.receivers(), name) }
 
 // configCache caches the parsed settings until they change.
 type configCache struct {

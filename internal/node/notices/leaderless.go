@@ -138,9 +138,7 @@ func (s *Sender) describeNodes(nodes []peers.Node) *message.Message {
 func (s *Sender) sendDirectly(ctx context.Context, receiver string, n notify.Notice) error {
 	ctx, cancel := context.WithTimeout(ctx, noLeaderSendTimeout)
 	defer cancel()
-	err := s.send(ctx, s.currentConfig(), receiver, []notify.Notice{n})
-	s.recordResult(receiver, err)
-	return err
+	return s.deliver(ctx, receiver, []notify.Notice{n})
 }
 
 // confirmLeader asks the node that is known as the leader whether it leads. If the node does not

@@ -72,12 +72,6 @@ type Sender struct {
 	problems   map[string]deliveryProblem // the last delivery failure of each failing recipient, by name
 }
 
-// deliveryProblem records a failed delivery.
-type deliveryProblem struct {
-	text string
-	at   time.Time
-}
-
 // NewSender returns the Sender of the node with the data directory dir.
 func NewSender(dir *cluster.Dir, machine *fsm.Machine, sealer api.Sealer, names *peers.Names, log *slog.Logger) *Sender {
 	return &Sender{
@@ -153,8 +147,7 @@ func (s *Sender) Notify(ctx context.Context, receiver string, notices []*fsm.Not
 			all[i].Job.Rates = nil
 		}
 	}
-	err := s.send(ctx, s.currentConfig(), receiver, all)
-	s.recordResult(receiver, err)
+	err := s.deliver(ctx, receiver, all)
 	var mail *notify.DeliveryError
 	var hook *notify.HookError
 	switch {
@@ -459,22 +452,6 @@ func (s *Sender) firstURLs(ctx context.Context, list []fsm.Segment) (urls []noti
 	return urls
 }
 
-// recordResult records the error of the last delivery to a recipient, or clears it on success.
-func (s *Sender) recordResult(receiver string, err error) {
-	s.problemsMu.Lock()
-	defer s.problemsMu.Unlock()
-	if err == nil {
-		delete(s.problems, receiver)
-		return
-	}
-	if len(s.problems) >= maxProblems {
-		// Most entries belong to jobs that no longer exist. Recipients that are still in use will
-		// be added again.
-		clear(s.problems)
-	}
-	s.problems[receiver] = deliveryProblem{display.OneLine(err.Error()), s.now()}
-}
-
 // API adapts a Sender to api.Notices.
 type API struct{ *Sender }
 
@@ -488,9 +465,8 @@ func (s API) Receivers() (all []client.NoticeReceiver) {
 		}
 	}
 	configured := slices.Clone(names)
-	s.problemsMu.Lock()
-	defer s.problemsMu.Unlock()
-	for name := range s.problems {
+	problems := s.currentProblems(p)
+	for name := range problems {
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -498,7 +474,7 @@ func (s API) Receivers() (all []client.NoticeReceiver) {
 	slices.Sort(names)
 	for _, name := range names {
 		r := client.NoticeReceiver{Name: name, Cluster: slices.Contains(configured, name)}
-		if problem, ok := s.problems[name]; ok {
+		if problem, ok := problems[name]; ok {
 			r.Problem, r.ProblemAt = problem.text, &problem.at
 		} else if strings.HasPrefix(name, client.MailReceiver) && p.mailErr != nil {
 			r.Problem = p.mailErr.Error()
@@ -513,6 +489,21 @@ func (s API) Receivers() (all []client.NoticeReceiver) {
 // Test implements api.Notices.
 func (s API) Test(ctx context.Context, receivers []string) []client.NoticeTested {
 	p := s.currentConfig()
+	return s.test(ctx, p, receivers, func(receiver string, err error) {
+		// A mistyped address in a test loses no notification, and must not raise an alarm.
+		if err == nil || p.isReceiver(receiver) {
+			s.recordResult(p, receiver, err)
+		}
+	})
+}
+
+// TestUnsaved implements api.Notices.
+func (s API) TestUnsaved(ctx context.Context, set map[string]string, receivers []string) []client.NoticeTested {
+	return s.test(ctx, parseConfig(set, s.sealer, s.now), receivers, func(string, error) {})
+}
+
+// test sends a test message to each recipient under the settings p, and calls record with the result.
+func (s API) test(ctx context.Context, p *config, receivers []string, record func(string, error)) []client.NoticeTested {
 	ctx, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
 	results := make([]client.NoticeTested, len(receivers))
@@ -520,7 +511,7 @@ func (s API) Test(ctx context.Context, receivers []string) []client.NoticeTested
 	for i, name := range receivers {
 		sends.Go(func() {
 			err := s.send(ctx, p, name, []notify.Notice{{Kind: notify.Test, At: s.now(), Node: s.names.Display(s.node)}})
-			s.recordResult(name, err)
+			record(name, err)
 			results[i] = client.NoticeTested{Name: name, OK: err == nil}
 			if p.mailer != nil && strings.HasPrefix(name, client.MailReceiver) {
 				results[i].Server = p.mailer.String()

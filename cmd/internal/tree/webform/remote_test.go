@@ -41,3 +41,24 @@ func TestRemoteLifecycle(t *testing.T) {
 	b.get("/remotes/store/edit").submit("secret_key", "***"+s3.SecretKey).submit().shows("The test passed.")
 	b.get("/remotes").shows(s3.URL).get("/remotes/store/remove").shows("will be lost").submit().shows("no remotes yet")
 }
+
+func TestEditOfAChangedRemoteGoesOn(t *testing.T) {
+	b, endpoint := openTab(t, treetest.StartNode(t), "hunter2"), "http://"+treetest.ClosedPort(t)
+	b.get("/new-remote").submit("vendor", "minio").
+		submit("name", "store", "endpoint", endpoint, "access_key", "a", "secret_key", "hunter2", "options", "list_order=none").shows("Remote saved.")
+	mine := b.get("/remotes/store/edit")
+	b.get("/remotes/store/edit").submit("region", "theirs", "options", "", "vendor", "other").shows("Remote saved.")
+	mine = mine.submit("region", "mine", "secret_key", "hunter2-mine").shows("has changed since", "changed region to: theirs").rejects("region")
+	mine.holds("region", "mine").holds("options", "").holds("vendor", "other")
+	b.get("/remotes/store/edit").holds("region", "theirs")
+	mine.submit().shows("Remote saved.")
+	mine = b.get("/remotes/store/edit").holds("region", "mine").holds("options", "")
+
+	b.get("/remotes/store/remove").submit().shows("no remotes yet")
+	mine = mine.submit("region", "again", "secret_key", "hunter2-again").shows("has removed this remote").rejects("access_key")
+	mine.holds("region", "again").holds("endpoint", endpoint).holds("access_key", "").holds("secret_key", "***")
+	b.get("/remotes").shows("no remotes yet")
+	mine.submit("access_key", "a").shows("Remote saved.", "again", "Stored encrypted")
+	// This form is for a remote that does not exist, and must not overwrite one that does.
+	mine.submit("access_key", "a", "region", "late").shows("has changed since").holds("region", "late")
+}

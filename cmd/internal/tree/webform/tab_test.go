@@ -28,6 +28,7 @@ type tab struct {
 	origin, token string
 	secrets       []string // texts that no page may contain
 
+	status     int
 	path, body string
 	fields     url.Values
 }
@@ -74,6 +75,7 @@ func (b *tab) send(method, path string, form url.Values) *tab {
 	body, err := io.ReadAll(resp.Body)
 	must(b.t, err)
 	next := *b
+	next.status = resp.StatusCode
 	next.path, next.body, next.fields = resp.Request.URL.Path, string(body), url.Values{}
 	for _, tag := range []*regexp.Regexp{inputTag, textareaTag, selectTag} {
 		for _, m := range tag.FindAllStringSubmatch(next.body, -1) {

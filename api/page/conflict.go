@@ -1,0 +1,23 @@
+package page
+
+import "strings"
+
+// wasPrefix begins the name of the hidden field that holds the stored value for which a field was
+// shown. It tells the user's edits from those that someone else has saved since.
+const wasPrefix = "was:"
+
+// normalized returns a stored value as exchange.input would return it from a field.
+func normalized(value string) string {
+	return strings.TrimSpace(strings.ReplaceAll(value, "\r\n", "\n"))
+}
+
+// describeConflict says that someone else has given the named field a new value.
+func (x *exchange) describeConflict(name, value string) string {
+	switch value {
+	case "":
+		return x.t("Someone else has cleared %s.", name)
+	case secretMask:
+		return x.t("Someone else has set %s.", name)
+	}
+	return x.t("Someone else has changed %s to: %s", name, abbreviate(value))
+}
