@@ -191,7 +191,7 @@ func TestNoticesOutliveTheMailServer(t *testing.T) {
 	eventually(t, "the messages wait, and the problem shows", func() bool {
 		d, ok := c.nodes[1].notices(t)
 		first = d
-		return ok && d.Waiting == len(ids) && len(d.Receivers) == 1 && strings.Contains(d.Receivers[0].Problem, "refused")
+		return ok && d.Waiting == len(ids) && len(d.Receivers) == 1 && strings.Contains(d.Receivers[0].Problem, "nothing is listening")
 	})
 	if first.Receivers[0].Name != "mail:ops@test.local" || !first.Receivers[0].Cluster || first.Dropped != 0 {
 		t.Errorf("notification status = %+v, want the cluster recipient mail:ops@test.local and nothing dropped", first)
