@@ -56,7 +56,7 @@ func loadRemoteForm(x *exchange) (*remoteForm, error) {
 	r.saved = func(name string) error { return x.redirect(remotePage(name), "Remote saved.") }
 	var stored client.Remote
 	if r.name != "" {
-		err := x.get("/v1"+remotePage(r.name), &stored)
+		err := x.callRemote(http.MethodGet, "", nil, &stored)
 		switch {
 		case hasCode(err, client.CodeNoRemote) && x.form != nil:
 			r.name = "" // The input survives as a new remote.
@@ -232,7 +232,7 @@ func (r *remoteForm) save() error {
 	default:
 		err = r.call(http.MethodPost, "/v1/remotes", d, nil)
 	}
-	problem, ok := errors.AsType[*client.Problem](err)
+	problem, ok := errors.AsType[*client.Problem](r.rewordRemoteProblem(err))
 	switch {
 	case hasCode(err, client.CodeOutdated), hasCode(err, client.CodeNoRemote):
 		return withRemoteForm((*remoteForm).showForm)(r.exchange)

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 
@@ -25,6 +26,32 @@ func remoteScreens() []screen {
 
 // remotePage returns the path of a remote's page. The API has the same path under /v1.
 func remotePage(name string) string { return "/remotes/" + url.PathEscape(name) }
+
+// callRemote sends a request for the remote in the page's path. suffix follows the remote's API path.
+func (x *exchange) callRemote(method, suffix string, body, into any) error {
+	return x.rewordRemoteProblem(x.call(method, "/v1"+remotePage(x.r.PathValue("name"))+suffix, body, into))
+}
+
+// rewordRemoteProblem replaces the API's messages that advise a command.
+func (x *exchange) rewordRemoteProblem(err error) error {
+	problem, ok := errors.AsType[*client.Problem](err)
+	if !ok {
+		return err
+	}
+	reworded := &client.Problem{Type: problem.Type, Status: problem.Status}
+	switch problem.Code() {
+	case client.CodeNoRemote:
+		reworded.Title = x.t("There is no such remote. Someone may have removed it.")
+	case client.CodeRemoteExists:
+		reworded.Title = x.t("A remote with this name already exists. Choose another name.")
+	case client.CodeRemoteInUse:
+		reworded.Type = "" // In Chinese, the code would add a heading that says the same.
+		reworded.Title = x.t("Unfinished jobs use this remote, and its page lists them. Wait for them to finish, or remove them first.")
+	default:
+		return err
+	}
+	return reworded
+}
 
 func listRemotes(x *exchange) error {
 	data := struct {
@@ -51,7 +78,7 @@ func showRemote(x *exchange, result *client.RemoteTestResult) error {
 		Test   client.RemoteTest
 		Result *client.RemoteTestResult
 	}{Admin: x.who.Rules(), Test: postedRemoteTest(x), Result: result}
-	if err := x.get("/v1"+remotePage(x.r.PathValue("name")), &data.Remote); err != nil {
+	if err := x.callRemote(http.MethodGet, "", nil, &data.Remote); err != nil {
 		return err
 	}
 	return x.show("remote.html", x.t("Remote %s", data.Definition.Name), data)
@@ -59,7 +86,7 @@ func showRemote(x *exchange, result *client.RemoteTestResult) error {
 
 func testRemote(x *exchange) error {
 	var result client.RemoteTestResult
-	if err := x.call(http.MethodPost, "/v1"+remotePage(x.r.PathValue("name"))+"/test", postedRemoteTest(x), &result); err != nil {
+	if err := x.callRemote(http.MethodPost, "/test", postedRemoteTest(x), &result); err != nil {
 		return err
 	}
 	x.notice = &notice{Text: x.t("The test passed.")}
@@ -71,7 +98,7 @@ func testRemote(x *exchange) error {
 
 func confirmRemoveRemote(x *exchange) error {
 	name := x.r.PathValue("name")
-	if err := x.get("/v1"+remotePage(name), nil); err != nil {
+	if err := x.callRemote(http.MethodGet, "", nil, nil); err != nil {
 		return err
 	}
 	return x.confirm(&confirmation{
@@ -81,7 +108,7 @@ func confirmRemoveRemote(x *exchange) error {
 }
 
 func removeRemote(x *exchange) error {
-	if err := x.call(http.MethodDelete, "/v1"+remotePage(x.r.PathValue("name")), nil, nil); err != nil {
+	if err := x.callRemote(http.MethodDelete, "", nil, nil); err != nil {
 		return err
 	}
 	return x.redirect("/remotes", "Remote removed.")

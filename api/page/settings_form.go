@@ -64,7 +64,8 @@ func (f *settingsForm) readEdits() {
 	f.restoreSecrets(heldField, secrets)
 	for name, value := range secrets {
 		wasSet := f.input(wasPrefix+name) != ""
-		kept, stillEmpty := wasSet && value == secretMask, !wasSet && value == ""
+		kept := wasSet && value == secretMask
+		stillEmpty := !wasSet && value == ""
 		if !kept && !stillEmpty && f.form.Has(setPrefix+name) {
 			f.edits[name] = value
 		}

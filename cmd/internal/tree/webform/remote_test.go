@@ -27,7 +27,7 @@ func TestRemoteLifecycle(t *testing.T) {
 	}
 	form.submit("name", "store", "endpoint", "").rejects("endpoint")
 	page := form.submit("name", "store").shows("Remote saved.")
-	addRemote(b, "store", s3).rejects("name")
+	addRemote(b, "store", s3).rejects("name").shows("Choose another name.")
 	plan := b.newJob("copy").submit("do", "plan", "source.url", n.Src, "destination.url", "store:"+bucket).shows("Start the job")
 
 	edit := b.get("/remotes/store/edit")
@@ -57,7 +57,7 @@ func TestEditOfAChangedRemoteGoesOn(t *testing.T) {
 	b.get("/remotes/store/remove").submit().shows("no remotes yet")
 	mine = mine.submit("region", "again", "secret_key", "hunter2-again").shows("has removed this remote").rejects("access_key")
 	mine.holds("region", "again").holds("endpoint", endpoint).holds("access_key", "").holds("secret_key", "***")
-	b.get("/remotes").shows("no remotes yet")
+	b.get("/remotes/store/edit").shows("Someone may have removed it.")
 	mine.submit("access_key", "a").shows("Remote saved.", "again", "Stored encrypted")
 	// This form is for a remote that does not exist, and must not overwrite one that does.
 	mine.submit("access_key", "a", "region", "late").shows("has changed since").holds("region", "late")
