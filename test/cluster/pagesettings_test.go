@@ -36,6 +36,7 @@ func TestMailIsMendedAtAFollower(t *testing.T) {
 	source := t.TempDir()
 	u.check(os.WriteFile(filepath.Join(source, "a"), []byte("content"), 0o600))
 	at.must(t, "ctl", "add", source, t.TempDir(), "--id", "waited", "--yes")
+	at.awaitStatus(t, "nothing is listening") // An idle overview refreshes only every 20 seconds.
 	u.signIn(at)
 	u.says("nothing is listening at 127.0.0.1:1")
 

@@ -72,3 +72,16 @@ func TestSuccessWithOldSettingsEndsNoAlarm(t *testing.T) {
 		t.Errorf("Receivers() = %+v, want the problem of the current settings", got)
 	}
 }
+
+func TestOnlyATestOfAClusterRecipientRaisesAnAlarm(t *testing.T) {
+	s, _ := mailSender(t, 1)
+	API{s}.Test(t.Context(), []string{"mail:typo@test.local"})
+	API{s}.TestUnsaved(t.Context(), s.currentConfig().values, []string{opsMail})
+	if got := (API{s}).Receivers(); len(got) != 1 || got[0].Problem != "" {
+		t.Errorf("Receivers() after tests of another address and of unsaved settings = %+v, want no problem", got)
+	}
+	API{s}.Test(t.Context(), []string{opsMail})
+	if got := (API{s}).Receivers(); got[0].Problem == "" {
+		t.Errorf("Receivers() after a failed test = %+v, want a problem", got)
+	}
+}
