@@ -201,7 +201,7 @@ func (p *Page) sendView(w http.ResponseWriter, r *http.Request, status int, who 
 func confirmations() map[string]string {
 	return map[string]string{
 		"pause": "Pausing the job.", "continue": "Job resumed.", "retry": "Retrying the job.",
-		"limits": "Limits updated.", "same": "No changes were made.", "settings": "Settings saved.",
+		"limits": "Limits updated.", "same": "No changes were made.",
 	}
 }
 

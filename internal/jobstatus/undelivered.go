@@ -1,8 +1,6 @@
 package jobstatus
 
 import (
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -13,14 +11,10 @@ import (
 const rejectionShownFor = time.Hour
 
 // Undelivered returns the recipients whose notifications cannot be delivered. No notification can
-// report that, so the status of jobs does. Without a sender, email is turned off and cannot fail.
+// report that, so the status of jobs does.
 func Undelivered(d *client.NoticeStatus, now time.Time) (failing []client.NoticeReceiver) {
-	mailIsOff := slices.ContainsFunc(d.Settings, func(s client.Setting) bool {
-		return s.Name == "mail.from" && s.Origin != "set"
-	})
 	for _, r := range d.Receivers {
-		isOff := mailIsOff && strings.HasPrefix(r.Name, client.MailReceiver)
-		if r.Problem == "" || isOff {
+		if r.Problem == "" {
 			continue
 		}
 		recent := r.ProblemAt != nil && now.Sub(*r.ProblemAt) < rejectionShownFor

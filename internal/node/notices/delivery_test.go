@@ -44,7 +44,7 @@ func TestAlarmEndsWithTheSettingsThatCausedIt(t *testing.T) {
 	}{
 		{"mail.port", "2", false},
 		{"mail.password", "new", false},
-		{"mail.from", "", false},
+		{"mail.from", "", true}, // The recipients would silently get nothing.
 		{"mail.to", "", false},
 		{"mail.to", "other@test.local", false},
 		{"mail.to", "ops@test.local,other@test.local", true},
