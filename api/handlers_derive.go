@@ -55,6 +55,19 @@ func (h *jobHandlers) derivedFrom(job *fsm.Job) (id string) {
 	return id
 }
 
+// derivedJobs returns client.Job.DerivedJobs.
+func (h *jobHandlers) derivedJobs(base *fsm.Job) (all []client.Derivative) {
+	h.state.Read(func(s *fsm.State) {
+		for _, id := range s.DerivedJobs(base) {
+			job := s.Job(id)
+			// An edit or a cutover can turn a repair into a job whose records protect data.
+			protects := job.Limits.Move || len(job.Moved) > 0 || job.Cutover().Ready != 0
+			all = append(all, client.Derivative{ID: id, Instance: instanceOf(job), Disposable: job.HasEnded() && !protects})
+		}
+	})
+	return all
+}
+
 // awaitedRepair returns client.Job.AwaitedRepair.
 func (h *jobHandlers) awaitedRepair(job *fsm.Job) (id string) {
 	if job.Following() {

@@ -113,6 +113,7 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 	jobstatus.AddBuckets(&d, st.Job, buckets)
 	d.Instance = instanceOf(st.Job)
 	d.DerivedFrom, d.AwaitedRepair = h.derivedFrom(st.Job), h.awaitedRepair(st.Job)
+	d.DerivedJobs = h.derivedJobs(st.Job)
 	h.state.Read(func(s *fsm.State) {
 		d.OtherWriters, d.AwaitedWriter = s.OtherWriters(st.Job)
 		jobstatus.AddMigration(&d, s, st.Job)

@@ -90,11 +90,16 @@ func (h *jobHandlers) verb(v verb) func(context.Context, *request) (*response, e
 }
 
 func (h *jobHandlers) remove(ctx context.Context, in *request) (*response, error) {
+	removed := &client.Removed{ID: in.PathValue("id")}
+	if job, err := h.state.job(removed.ID); err == nil { // A repeated request finds no job.
+		h.state.Read(func(s *fsm.State) { removed.DerivedJobs = s.DerivedJobs(job) })
+	}
 	left, err := h.act(ctx, in, removeVerb())
 	if err != nil {
 		return nil, err
 	}
-	return &response{document: &client.Removed{ID: in.PathValue("id"), Warning: warningOf(left)}}, nil
+	removed.Warning = warningOf(left)
+	return &response{document: removed}, nil
 }
 
 // act applies v to the job named in the request path. The result left is the error, if any, from

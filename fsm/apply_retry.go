@@ -32,7 +32,7 @@ func (s *State) retried(old *Job, c RetryJob) *Job {
 	job := clone(old)
 	job.State, job.Reason, job.Class, job.Finished, job.Retried = Running, "", "", 0, c.At
 	job.Retries, job.RetryAt, job.NextAt = 0, 0, 0
-	job.LostRetried = false
+	job.LostRetried, job.RepairedBy = false, ""
 	if s.level >= 1 {
 		job.Idle += max(0, c.At-old.Finished)
 	}

@@ -14,6 +14,8 @@ type Derived struct {
 	Expired bool `json:"expired,omitempty" level:"2"`
 	// Generation is the generation that Job had when the derived job was made from it.
 	Generation uint64 `json:"generation,omitempty" level:"3"`
+	// Check is set for a repair that was submitted at RepairLevel or above.
+	Check *CheckRun `json:"check,omitempty" level:"7"`
 }
 
 // From reports whether d identifies base. Both may be nil.
@@ -48,10 +50,10 @@ func (s *State) checkDerived(c *SubmitJob) error {
 	return nil
 }
 
-// repairsOf returns the sorted IDs of the jobs that repair base.
-func (s *State) repairsOf(base *Job) (ids []string) {
+// DerivedJobs returns the sorted IDs of the jobs that verify or repair base.
+func (s *State) DerivedJobs(base *Job) (ids []string) {
 	for id, job := range s.jobs {
-		if job.Type == TypeCopy && job.Derived.From(base) {
+		if job.Derived.From(base) {
 			ids = append(ids, id)
 		}
 	}
@@ -59,10 +61,15 @@ func (s *State) repairsOf(base *Job) (ids []string) {
 	return ids
 }
 
+// repairsOf returns the sorted IDs of the jobs that repair base.
+func (s *State) repairsOf(base *Job) []string {
+	return slices.DeleteFunc(s.DerivedJobs(base), func(id string) bool { return s.jobs[id].Type != TypeCopy })
+}
+
 // UnfinishedRepair returns the ID of a repair of base that has work left, or "" if there is none.
 func (s *State) UnfinishedRepair(base *Job) string {
 	for _, id := range s.repairsOf(base) {
-		if job := s.jobs[id]; !job.State.Ended(job.RetryAt != 0) || job.Scheduled() {
+		if !s.jobs[id].HasEnded() {
 			return id
 		}
 	}

@@ -263,6 +263,9 @@ type Job struct {
 	FollowsSwitch bool `json:"follows_switch,omitempty" level:"5"`
 	// Derived is set for a job that verifies or repairs another job.
 	Derived *Derived `json:"derived,omitempty" level:"2"`
+	// RepairedBy is the ID of the repair that has copied all missing and different objects of this verify
+	// job's latest run, or "".
+	RepairedBy string `json:"repaired_by,omitempty" level:"7"`
 
 	// Generation is the Raft index of the last change that invalidates the job's results: an edit
 	// that is not harmless, a replaced directory or a repointed remote. It is 0 if there was none.
@@ -322,6 +325,8 @@ type Job struct {
 
 	// Health is nil for a child, a follower and a job from before level 4. Read it through HealthRecord.
 	Health *Health `json:"health,omitempty" level:"4"`
+	// Journal is nil for a child, a follower and a job from before level 7. Read it through JournalRecord.
+	Journal *Journal `json:"journal,omitempty" level:"7"`
 }
 
 // Places identifies the directories that a job uses. It is needed for paths, which may resolve

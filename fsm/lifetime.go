@@ -19,7 +19,7 @@ var lifetimes = [...][]string{
 		"ID", "Nonce", "Spec", "Limits", "Type", "Priority", "Revision", "Submitted", "Origin", "Parent", "Child",
 		"Owner", "Totals", "Derived", "Watch", "Deletions", "Generation", "Ends", "Guard", "Filled", "Adopted", "Lost", "PropertiesDue",
 		"Health", "Unanswered", "Users", "Moved", "Sightings", "Arrived", "LacksKeys", "Contender",
-		"ExcludesContents", "AnnouncedExcludes",
+		"ExcludesContents", "AnnouncedExcludes", "Journal",
 	},
 	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey", "Attempt", "Check"},
 	perPass: {
@@ -31,7 +31,7 @@ var lifetimes = [...][]string{
 		"TimedFrom", "Reserved", "Awaiting", "LeftBehind", "Workers", "Buckets", "NextBuckets", "Bucket",
 		"ChangeRecords", "RecentDeletions", "RecentOwnDeletions", "Live", "ProtectSince", "PassGeneration", "Directory", "Followed",
 		"FollowsSwitch", "Diagnosis", "Sharing", "SwitchVersions", "Snapshots", "FinishNotes", "MarkersDue",
-		"ExcludedCopies", "ACLsDue", "Ahead", "DeadLinks",
+		"ExcludedCopies", "ACLsDue", "Ahead", "DeadLinks", "RepairedBy",
 		"FollowedLost", "RefreshesProperties", "PrevDeleted", "BucketRecords", "Grown", "Folders", "AfterAttempt", "InAttempt", "NewestFound",
 	},
 }

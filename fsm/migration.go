@@ -311,9 +311,11 @@ func CheckOf(verifier *Job) Check {
 // StricterThan reports whether the check, which may be nil, has failed, and one with the given value of
 // Spec.Verify could miss the same differences.
 func (c *Check) StricterThan(verify string) bool {
-	strictness := map[string]int{"size": 1, "": 2, "checksum": 2, "reread": 3}
-	return c != nil && !c.Passed && strictness[c.Verify] > strictness[verify]
+	return c != nil && !c.Passed && verifyStrictness[c.Verify] > verifyStrictness[verify]
 }
+
+// verifyStrictness ranks the values of Spec.Verify that compare the content of all objects.
+var verifyStrictness = map[string]int{"size": 1, "": 2, "checksum": 2, "reread": 3}
 
 // noteDerivedCheck is called when a pass has ended. If it is that of a verify job that a user has derived
 // from a finished copy job, missing and different objects count against the copy job's verdict.

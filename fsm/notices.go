@@ -247,6 +247,9 @@ func (s *State) postNotice(c PostNotice) error {
 			now.Health = clone(cmp.Or(last.Health, &Health{}))
 			now.Health.recordAlert(n, c.Alert)
 		}
+		if known && s.level >= journalLevel {
+			now.Changes = last.changesUpTo(now)
+		}
 		s.setLastNotified(key, now)
 	}
 	if !quiet {
@@ -302,6 +305,8 @@ type LastNotified struct {
 	At    int64  `json:"at"`
 	// Health is nil unless the status was recorded with an Alert.
 	Health *Health `json:"health,omitempty" level:"5"`
+	// Changes is nil for a key's first status. Read it through StatusChanges.
+	Changes []StatusChange `json:"changes,omitempty" level:"7"`
 }
 
 // LastNotified returns the most recently recorded status for a key. ok is false if there is none.

@@ -38,6 +38,7 @@ func (s *State) storeJob(job *Job) {
 	dropStaleDiagnosis(old, job)
 	markUntagged(old, job)
 	s.markSaveDirs(old, job)
+	s.updateJournal(old, job)
 	s.noteMover(old)
 	s.noteMover(job)
 	s.jobs[job.ID] = job

@@ -256,7 +256,7 @@ func (j *Job) Differences() int64 {
 	if j.Type != TypeVerify {
 		return 0
 	}
-	return j.Classes[missingClass] + j.Classes[differsClass] + j.Counts.Extra
+	return j.wrongObjects() + j.Counts.Extra
 }
 
 // InSync reports whether a job that follows events has a positive verdict.
@@ -292,6 +292,7 @@ func (j *Job) passOutdated() bool { return j.Pass > 0 && j.PassGeneration != j.G
 // recordProof is called when a pass has ended. The caller must own job.
 func (s *State) recordProof(job *Job) {
 	s.noteDerivedCheck(job)
+	s.noteRepair(job)
 	if s.level < 3 || job.State != Succeeded {
 		return
 	}

@@ -58,6 +58,8 @@ type Watch struct {
 	Received   int64 `json:"received,omitempty" level:"2"`    // number of changes that were queued
 	Dropped    int64 `json:"dropped,omitempty" level:"2"`     // number of unusable events
 	LastChange int64 `json:"last_change,omitempty" level:"2"` // when the latest change was queued
+	// LateKey is the key of that change if it arrived during a cutover, and otherwise nil.
+	LateKey []byte `json:"late_key,omitempty" level:"7"`
 	// Counts holds the outcomes of all attempts to apply a change. Passes are not included.
 	Counts Counts `json:"counts,omitzero" level:"2"`
 	// LastPass is the most recent successful pass.

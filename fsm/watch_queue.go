@@ -49,7 +49,12 @@ type QueueChanges struct {
 	// ChangedIn is the pass whose Proof.Changed the batches or the gap account for, or 0.
 	ChangedIn uint64 `json:"changed_in,omitempty" level:"3"`
 	At        int64  `json:"at,omitempty" level:"2"`
+	// LastKey is the last key in Batches, as in FailingKey. It may be nil.
+	LastKey []byte `json:"last_key,omitempty" level:"7"`
 }
+
+// LastKeyLevel is the feature level of QueueChanges.LastKey.
+const LastKeyLevel = 7
 
 // TrimChanges removes the batches whose keys are settled, or have been copied to new batches.
 type TrimChanges struct {
@@ -82,6 +87,12 @@ func (s *State) queueChanges(old *Job, c QueueChanges) error {
 		w.Queue.Keys += c.Batches[i].Segment.Lines
 		if !c.Internal {
 			w.Received, w.LastChange = w.Received+c.Batches[i].Segment.Lines, c.At
+		}
+	}
+	if len(c.Batches) > 0 && !c.Internal {
+		w.LateKey = nil
+		if w.Cutover.Stopped != 0 && checkKey(c.LastKey) == nil {
+			w.LateKey = c.LastKey
 		}
 	}
 	if len(c.Batches) > 0 && w.Cutover.Holding() {

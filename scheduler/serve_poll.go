@@ -145,7 +145,7 @@ const segmentBytes = 320
 // assignment, the caller must fill in Carried, Filled, Ledger and Lost.
 func jobInfo(j *fsm.Job) fsm.Job {
 	info := *j
-	info.DeadLinks = nil
+	info.DeadLinks, info.Journal = nil, nil
 	info.Failed, info.Audit, info.ToDelete, info.LostRanges, info.Classes, info.Carried = nil, nil, nil, nil, nil, nil
 	info.Folders, info.Unanswered, info.Moved, info.Sightings, info.Ahead = nil, nil, nil, nil, nil
 	info.Origin, info.Workers, info.Ledger, info.NextBuckets, info.ChangeRecords = nil, nil, nil, nil, nil

@@ -57,6 +57,10 @@ type Job struct {
 	// DerivedFrom is the ID of the job that this job verifies or repairs. A verification loses it when
 	// that job is removed or its results become invalid, for example through an edit.
 	DerivedFrom string `json:"derived_from,omitempty"`
+	// DerivedJobs lists the jobs that verify or repair this job. Set only for a single job.
+	DerivedJobs []Derivative `json:"derived_jobs,omitempty"`
+	// Repair is set for a verify job once a repair has copied all its missing and different objects.
+	Repair *Repair `json:"repair,omitempty"`
 	// AwaitedRepair is the ID of an unfinished repair that this job's cutover has to wait for. Set only
 	// for a single job.
 	AwaitedRepair string `json:"awaited_repair,omitempty"`
@@ -400,6 +404,23 @@ type Removed struct {
 	ID string `json:"id"`
 	// Set if incomplete uploads may remain at the destination.
 	Warning string `json:"warning,omitempty"`
+	// The IDs of the jobs that verified or repaired the job. They remain.
+	DerivedJobs []string `json:"derived_jobs,omitempty"`
+}
+
+// Derivative is a job that verifies or repairs another job.
+type Derivative struct {
+	ID       string `json:"id"`
+	Instance string `json:"instance"` // See Job.Instance.
+	// Disposable is true if the job has ended, and has neither moved objects nor been cut over.
+	Disposable bool `json:"disposable"`
+}
+
+// Repair describes the successful repair of the objects that a verify job found missing or different.
+type Repair struct {
+	Job string `json:"job"` // The ID of the repair, which may have been removed since.
+	// Complete is true if the verify job has found nothing else, such as objects only at the destination.
+	Complete bool `json:"complete"`
 }
 
 // Reason is the optional body of POST /v1/jobs/ID/pause and POST /v1/jobs/ID/redo.

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Timeline is the response to GET /v1/jobs/ID/timeline. It is derived from the cluster's state, which
-// keeps only the latest passes, the latest alert and the latest change of each node.
+// Timeline is the response to GET /v1/jobs/ID/timeline. An event never changes, but the cluster's state
+// keeps only the latest ones.
 type Timeline struct {
 	Job    string          `json:"job"`    // For the job of one bucket, this is its parent.
 	Events []TimelineEvent `json:"events"` // Oldest first.
@@ -65,7 +65,7 @@ const (
 const (
 	TimelineNodeJoined    = "node_joined" // It may also have restarted after a clean stop.
 	TimelineNodeStopped   = "node_stopped"
-	TimelineNodeDown      = "node_down" // The time is that of the latest alert.
+	TimelineNodeDown      = "node_down"
 	TimelineNodeBack      = "node_back"
 	TimelineNodeLeaving   = "node_leaving"
 	TimelineNodeLeft      = "node_left"

@@ -60,6 +60,8 @@ type Watch struct {
 	Received     int64      `json:"received"`                 // Number of changes that were queued.
 	Dropped      int64      `json:"dropped"`                  // Number of malformed, oversized and foreign events.
 	LastChangeAt *time.Time `json:"last_change_at,omitempty"` // When the latest change was queued.
+	// LateKey is the key of the latest change, if that arrived during a cutover.
+	LateKey string `json:"late_key,omitempty"`
 	// Objects counts the outcomes of all attempts to apply a change. It does not include passes.
 	Objects Objects `json:"objects"`
 	Bytes   Bytes   `json:"bytes"` // The sizes that correspond to Objects.

@@ -34,7 +34,7 @@ type jobAction struct {
 func jobActions() map[string]jobAction {
 	return map[string]jobAction{
 		"run": {
-			verb: "run", title: "Run a pass now?", button: "Run a pass now", done: "The next pass is starting.",
+			verb: "run", title: "Run a pass now?", button: "Run a pass now", done: "Pass requested.",
 			effect: "The pass lists the whole source, and its report replaces the current one. The schedule does not change.",
 		},
 		"restart": {
@@ -64,10 +64,14 @@ func (a jobAction) ask(x *exchange) error {
 			return err
 		}
 	}
-	return x.confirm(&confirmation{
+	c := &confirmation{
 		Title: x.t(a.title), Subject: j.ID, Lines: append([]string{x.t(a.effect)}, warnings...),
 		Button: x.t(a.button), Danger: a.danger || len(warnings) > 0, Fields: boundTo(j), Back: x.jobURL(""),
-	})
+	}
+	if a.verb == "" {
+		return askToRemove(x, j, c)
+	}
+	return x.confirm(c)
 }
 
 func (a jobAction) perform(x *exchange) error {
@@ -89,17 +93,6 @@ func (a jobAction) perform(x *exchange) error {
 	return x.redirect(x.jobURL(""), a.done)
 }
 
-func removeJob(x *exchange, done string) error {
-	var removed client.Removed
-	if err := x.callOnce(http.MethodDelete, x.instancePath(""), nil, &removed); err != nil {
-		return err
-	}
-	if removed.Warning != "" {
-		done = "Job removed. Incomplete multipart uploads may remain at the destination; abort them manually."
-	}
-	return x.redirect("/", done)
-}
-
 // onceField is the hidden field that holds a form's idempotency key.
 const onceField = "once"
 
@@ -114,10 +107,15 @@ func (x *exchange) callOnce(method, path string, body, into any) error {
 	return err
 }
 
-// job returns the job in the page's path.
+// job returns the job in the page's path, and makes t use the terms for its source.
 func (x *exchange) job() (*client.Job, error) {
 	j := &client.Job{}
-	return j, x.get(jobPath(x.r.PathValue("id")), j)
+	if err := x.get(jobPath(x.r.PathValue("id")), j); err != nil {
+		return j, err
+	}
+	head, err := x.p.readHead(x.r, x.who, j)
+	x.files = head.ReadsDirectory()
+	return j, err
 }
 
 // jobURL returns the address of one of the job's pages.

@@ -31,7 +31,9 @@ type cutoverPage struct {
 	Cutover          client.Cutover // zero until the cutover begins
 	Obstacle, Detail string         // the result of cutoverObstacle
 	Guidance         migration.Guidance
-	LateCopies       string // the text of Guidance.LateCopies, or ""
+	LateCopies       string         // the text of Guidance.LateCopies, or ""
+	LateKeys         []string       // examples of those copies
+	Findings         *checkFindings // nil unless the check has found differences
 	Operates         bool
 	Unsurveyed       bool // the job copies bucket settings, and no pass has found out yet which ones wait
 }
@@ -95,8 +97,9 @@ func showCutover(x *exchange) error {
 		d.Obstacle, d.Detail = cutoverObstacle(x, j, d.Guidance)
 	}
 	if late := d.Guidance.LateCopies; late != nil {
-		d.LateCopies = doubtText(x.lang, late)
+		d.LateCopies, d.LateKeys = doubtText(x.lang, late), readLateCopies(x, j)
 	}
+	d.Findings = readCheckFindings(x, j)
 	x.live = true
 	return x.showTab(j, "cutover", "cutover.html", "Cutover", d)
 }

@@ -168,7 +168,7 @@ func (p *Page) writePages(list string) func(*http.Request, *visitor, io.Writer) 
 	}
 }
 
-// writeReport writes a job's totals, with the evidence summed over all pages of records.
+// writeReport writes a job's totals, with the evidence summed over all pages of records, and its timeline.
 func (p *Page) writeReport(r *http.Request, who *visitor, w io.Writer) error {
 	shows := map[string]any{}
 	var missing client.Missing
@@ -197,6 +197,10 @@ func (p *Page) writeReport(r *http.Request, who *visitor, w io.Writer) error {
 		page["evidence"] = shows
 		if missing.Records > 0 {
 			page["missing"] = missing
+		}
+		var events client.Timeline
+		if p.get(r, who, jobPath(r.PathValue("id"))+"/timeline", &events) == nil { // An older leader serves none.
+			page["timeline"] = events.Events
 		}
 		enc := json.NewEncoder(w)
 		enc.SetIndent("", "  ")

@@ -82,7 +82,7 @@ func (x *exchange) showTab(j *client.Job, tab, name, title string, data any) err
 		return err
 	}
 	head.Tab = tab
-	body, err := x.p.render(x.lang, name, data)
+	body, err := x.p.render(variantOf(x.lang, head), name, data)
 	if err != nil {
 		return err
 	}

@@ -64,6 +64,10 @@ func New(cfg Config) (*Page, error) {
 		if p.templates[lang], err = template.New("").Funcs(templateFuncs(lang)).ParseFS(site, "site/*.html"); err != nil {
 			return nil, err
 		}
+		p.templates[lang+fileVariant], err = fileTemplates(lang, p.templates[lang])
+		if err != nil {
+			return nil, err
+		}
 	}
 	for path, media := range map[string]string{"/page/style.css": "text/css; charset=utf-8",
 		"/page/script.js": "text/javascript; charset=utf-8", "/page/icon.svg": "image/svg+xml"} {
@@ -161,7 +165,7 @@ type notice struct {
 // render executes the named template in the given language.
 func (p *Page) render(lang, name string, data any) ([]byte, error) {
 	var b bytes.Buffer
-	err := p.templates[lang].ExecuteTemplate(&b, name, data)
+	err := p.templates[variantOf(lang, data)].ExecuteTemplate(&b, name, data)
 	return b.Bytes(), err
 }
 

@@ -53,10 +53,14 @@ type exchange struct {
 	status int     // status that show sends; zero means 200
 	notice *notice // message that show puts above the page
 	live   bool    // the script keeps the page up to date
+	files  bool    // t uses the terms for a directory; set by job
 }
 
 // t translates and formats text.
 func (x *exchange) t(text string, args ...any) string {
+	if x.files {
+		return fileText(x.lang, text, args...)
+	}
 	return translate(x.lang, text, args...)
 }
 

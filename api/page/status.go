@@ -46,6 +46,8 @@ func guidanceFor(j *client.Job, s jobstatus.Status) guidance {
 		return guidance{say("The job is paused until someone resumes it."), "continue", s.Health != jobstatus.OK}
 	case s.Health == jobstatus.OK:
 		return healthyGuidance(j, s)
+	case s.Health == jobstatus.Differs && j.Repair != nil:
+		return guidance{say("The missing and different objects have been repaired, but the comparison found other problems too."), "report", true}
 	case s.Health == jobstatus.Differs:
 		return guidance{say("The source and the destination differ."), afterDifferences(j), true}
 	case j.State == fsm.Failed:
@@ -65,6 +67,8 @@ func healthyGuidance(j *client.Job, s jobstatus.Status) guidance {
 	switch s.Phase {
 	case jobstatus.Canceled:
 		return guidance{say("The job was canceled, and its work may be incomplete."), "restart", false}
+	case jobstatus.Repaired:
+		return guidance{Sentence: say("The comparison found differences, and the repair %s has copied all those objects again.", j.Repair.Job)}
 	case jobstatus.Running:
 		return guidance{Sentence: runningSentence(j)}
 	case jobstatus.Syncing:
@@ -99,7 +103,7 @@ func healthyGuidance(j *client.Job, s jobstatus.Status) guidance {
 	case j.Objects.DeadLinks > 0:
 		return guidance{counted(j.Objects.DeadLinks,
 			"The list has %s dead link. Every other object that the job selected is at the destination.",
-			"The list has %s dead links. Every other object that the job selected is at the destination."), "report", false}
+			"The list has %s dead links. Every other object that the job selected is at the destination."), "retry", false}
 	}
 	return guidance{say("Every object that the job selected in its last pass is at the destination."), "report", false}
 }

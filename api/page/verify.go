@@ -97,7 +97,7 @@ func askToRepair(x *exchange) error {
 	if err != nil {
 		return err
 	}
-	effect := x.t("A new job copies them from the source and overwrites the different ones. It deletes nothing. Verify again when it has finished.")
+	effect := x.t("A new job copies them from the source and overwrites the different ones. It deletes nothing.")
 	if o.Update {
 		effect += " " + x.t("This job has update: true, so objects that are newer at the destination are kept.")
 	}

@@ -200,7 +200,7 @@ func (p *Page) sendView(w http.ResponseWriter, r *http.Request, status int, who 
 // confirmations returns the message shown after each action, keyed by the value of noteField.
 func confirmations() map[string]string {
 	return map[string]string{
-		"pause": "Pausing the job.", "continue": "Job resumed.", "retry": "Retrying the job.",
+		"pause": "Job paused.", "continue": "Job resumed.", "retry": "Retry requested.",
 		"limits": "Limits updated.", "same": "No changes were made.",
 	}
 }

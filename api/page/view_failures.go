@@ -145,6 +145,11 @@ func (f failureGroup) Fix() phrase {
 	return remedyFor(f.Class)
 }
 
+// IsDifference reports whether the group holds the objects that a repair copies.
+func (f failureGroup) IsDifference() bool { return isDifference(f.Class) }
+
+func isDifference(class string) bool { return class == "missing" || class == "differs" }
+
 // Name returns the heading of the group.
 func (f failureGroup) Name() phrase {
 	if f.allHave(reasoncode.HistoryDiffers) {

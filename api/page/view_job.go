@@ -96,6 +96,9 @@ func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
 // newDetail returns the parts of a job's page that need no further request.
 func newDetail(head jobHead) *jobDetail {
 	d := &jobDetail{jobHead: head, Problems: problemsOf(head.Job), Slowdowns: slowdownsOf(head.Job), Failures: &failureList{}}
+	if head.Repaired() {
+		d.Problems = nil
+	}
 	if head.IsMigration() {
 		d.Stages = stagesOf(head.Job)
 	}

@@ -57,6 +57,9 @@ type jobRow struct {
 
 func newRow(j *client.Job) jobRow { return jobRow{Job: j, Status: statusOf(j), Percent: percent(j)} }
 
+// Repaired reports whether the job is a check whose differences have all been repaired.
+func (r jobRow) Repaired() bool { return r.Status.Phase == jobstatus.Repaired }
+
 // Lively reports whether the job's pages should refresh often.
 func (r jobRow) Lively() bool {
 	return r.State == fsm.Running || r.State == fsm.Pending || r.Watching()
@@ -119,7 +122,7 @@ func standsStill(j *client.Job, health jobstatus.Health) bool {
 
 // isFinal reports whether a job in the given phase belongs to the group "done".
 func isFinal(p jobstatus.Phase) bool {
-	return p == jobstatus.Finished || p == jobstatus.CutOver || p == jobstatus.Canceled
+	return slices.Contains([]jobstatus.Phase{jobstatus.Finished, jobstatus.Repaired, jobstatus.CutOver, jobstatus.Canceled}, p)
 }
 
 // groupsOf returns all groups that list a job.
@@ -140,6 +143,8 @@ func groupOf(j *client.Job) string {
 	switch s := jobstatus.StatusOf(j); {
 	case s.Health == jobstatus.Retrying:
 		return "retrying"
+	case s.Phase == jobstatus.Repaired:
+		return "done"
 	case j.State == fsm.Paused, j.State == fsm.Failed:
 		return string(j.State)
 	case s.Phase == jobstatus.InSync, s.Phase == jobstatus.Ready && j.Watching() && j.Watch.InSync:

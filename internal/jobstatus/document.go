@@ -40,6 +40,9 @@ func NewJob(job *fsm.Job) client.Job {
 	d.Protected, d.Verdict = job.Cutover().Ready != 0 || job.Guard.ProtectedSince() != 0, Verdict(job)
 	d.ReasonCodes, d.ReasonSide = reasonCodesOf(job), cmp.Or(job.Diagnosis, &fsm.Diagnosis{}).Side
 	d.Versions = versionsOf(job.Counts)
+	if job.RepairedBy != "" {
+		d.Repair = &client.Repair{Job: job.RepairedBy, Complete: job.IsRepaired()}
+	}
 	if !job.IsParent() { // A parent's list needs its children; see AddBuckets.
 		d.Leftovers = Leftovers(job, nil)
 	}

@@ -21,7 +21,7 @@ func NewWatch(job *fsm.Job, now time.Time) *client.Watch {
 		MaxLagSeconds: cmp.Or(time.Duration(spec.MaxLag), fsm.DefaultMaxLag).Seconds(),
 		Backlog:       w.Queue.Keys, Failing: w.Queue.Failing, Held: w.Queue.Held, Problem: w.Queue.Problem,
 		SlowestKey: w.Queue.Slowest,
-		Received:   w.Received, Dropped: w.Dropped, LastChangeAt: TimeOf(w.LastChange),
+		Received:   w.Received, Dropped: w.Dropped, LastChangeAt: TimeOf(w.LastChange), LateKey: string(w.LateKey),
 		Objects: objectsOf(w.Counts), Bytes: bytesOf(w.Counts), Cutover: cutoverOf(w.Cutover),
 	}
 	if w.Cutover.Stage == fsm.CutoverReady {

@@ -28,13 +28,14 @@ const (
 	SafeToSwitch Phase = "safe to switch"
 	CutOver      Phase = "cut over"
 	Finished     Phase = "finished"
+	Repaired     Phase = "repaired" // a verify job whose differences have all been repaired
 	Paused       Phase = "paused"
 	Canceled     Phase = "canceled"
 )
 
 // Phases lists all phases. Each needs a translation for the web UI and for email.
 var Phases = []Phase{
-	Waiting, Running, Syncing, InSync, Ready, CuttingOver, SafeToSwitch, CutOver, Finished, Paused, Canceled,
+	Waiting, Running, Syncing, InSync, Ready, CuttingOver, SafeToSwitch, CutOver, Finished, Repaired, Paused, Canceled,
 }
 
 // Health is what is wrong with a job, in any phase.
@@ -97,6 +98,8 @@ func storedStatus(j *client.Job) Status {
 		return Status{Paused, OK}
 	case j.State == fsm.Paused:
 		return Status{Paused, NeedsAttention}
+	case j.Repair != nil && j.Repair.Complete:
+		return Status{Repaired, OK}
 	}
 	s := progressOf(j)
 	if fault := faultOf(j); fault != OK {

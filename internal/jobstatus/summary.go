@@ -74,7 +74,7 @@ func toneOf(j *client.Job, s Status) string {
 		return ToneDone
 	}
 	switch s.Phase {
-	case InSync, SafeToSwitch, CutOver, Finished:
+	case InSync, SafeToSwitch, CutOver, Finished, Repaired:
 		return ToneDone
 	case Running, Syncing, CuttingOver:
 		return ToneRunning
@@ -114,6 +114,8 @@ func nextRun(j *client.Job) (next *time.Time) {
 // causeOf returns Summary.Cause and Summary.CauseMessage.
 func causeOf(j *client.Job, s Status) (string, *client.Message) {
 	switch d := doubt.Lasting(j); {
+	case s.Phase == Repaired:
+		return "", nil
 	case s.Phase == Paused, s.Phase == Canceled:
 	case hasProblemCause(j, s.Health):
 		return j.Health.Cause.Text, j.Health.Cause.Message

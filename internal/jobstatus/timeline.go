@@ -1,7 +1,6 @@
 package jobstatus
 
 import (
-	"cmp"
 	"encoding/hex"
 	"slices"
 	"time"
@@ -29,12 +28,13 @@ func ErrorShareKey(job *fsm.Job) string {
 // every node and every leader returns the same events.
 func NewTimeline(s *fsm.State, job *fsm.Job) *client.Timeline {
 	submitted, history := submissionOf(s.History(), job)
-	nodes := nodeEvents(s, job, history)
-	d := &client.Timeline{Job: job.ID, Omitted: max(0, len(nodes)-maxNodeEvents)}
-	events := slices.Concat(actionEvents(job, history), passEvents(job), healthEvents(s, job), nodes[d.Omitted:])
-	if done := job.Cutover().Done; done != 0 {
-		events = append(events, eventAt(done, client.TimelineCutOver))
-	}
+	journal, actions := job.JournalRecord(), actionEvents(job, history)
+	nodes := slices.DeleteFunc(nodeEvents(s, job, history), func(e client.TimelineEvent) bool {
+		return hadEnded(job, journal, actions, e.At)
+	})
+	hidden := max(0, len(nodes)-maxNodeEvents)
+	d := &client.Timeline{Job: job.ID, Omitted: journal.Dropped + hidden}
+	events := slices.Concat(actions, milestoneEvents(journal), errorShareEvents(s, job), nodes[hidden:])
 	sortByTime(events)
 	excess := max(0, len(events)-(maxTimelineEvents-1)) // The submission is always shown.
 	d.Events, d.Omitted = slices.Concat([]client.TimelineEvent{submitted}, events[excess:]), d.Omitted+excess
@@ -109,100 +109,28 @@ func actionEvents(job *fsm.Job, history []fsm.Event) (events []client.TimelineEv
 	return events
 }
 
-// passEvents returns the start of a job's first and current pass, and the end of each pass that the job
-// remembers.
-func passEvents(job *fsm.Job) (events []client.TimelineEvent) {
-	// An abandoned pass may be both the current one and the last of the earlier ones.
-	earlier := slices.DeleteFunc(slices.Clone(job.Past), func(p fsm.PastPass) bool { return p.Started == job.Started })
-	// Earlier passes have no stored number, and abandoned ones are missing from the list.
-	numbered := uint64(len(earlier))+1 == job.Pass
-	first := int64(0)
-	if job.Totals != nil && !job.Totals.Partial {
-		first = job.Totals.Began
-	} else if numbered && len(earlier) > 0 {
-		first = earlier[0].Started
-	}
-	if first != 0 && first != job.Started {
-		events = append(events, passStart(first, 1))
-	}
-	for i, p := range earlier {
-		event := passEnd(p, client.TimelinePassEnded)
-		if numbered {
-			event.Pass = uint64(i) + 1
-		}
-		events = append(events, event)
-	}
-	if job.Started != 0 {
-		events = append(events, passStart(job.Started, job.Pass))
-	}
-	if event, ok := currentPassEnd(job); ok {
+// milestoneEvents returns the events of a job's journal.
+func milestoneEvents(journal fsm.Journal) (events []client.TimelineEvent) {
+	for _, m := range journal.Milestones {
+		event := eventAt(m.At, string(m.Kind))
+		event.Pass, event.Reason, event.Alerts = m.Pass, fsm.DisplayReason(m.Reason), m.Alerts
+		event.Seconds, event.Copied, event.Bytes = time.Duration(m.Lasted).Seconds(), m.Copied, m.Bytes
 		events = append(events, event)
 	}
 	keepOrder(events)
 	return events
 }
 
-func passStart(at int64, pass uint64) client.TimelineEvent {
-	event := eventAt(at, client.TimelinePassStarted)
-	event.Pass = pass
-	return event
-}
-
-func passEnd(p fsm.PastPass, kind string) client.TimelineEvent {
-	event := eventAt(p.Ended, kind)
-	event.Seconds, event.Copied, event.Bytes = time.Duration(max(0, p.Ended-p.Started)).Seconds(), p.Copied, p.Bytes
-	return event
-}
-
-// currentPassEnd returns the end of a job's current pass. ok is false unless that pass has completed.
-func currentPassEnd(job *fsm.Job) (event client.TimelineEvent, ok bool) {
-	last, ok := job.LastPass()
+// errorShareEvents returns the alerts that too many of a job's objects have failed.
+func errorShareEvents(s *fsm.State, job *fsm.Job) (events []client.TimelineEvent) {
+	last, ok := s.LastNotified(ErrorShareKey(job))
 	if !ok {
-		return event, false
+		return nil
 	}
-	last.Ended = cmp.Or(job.Finished, last.Ended) // The result is that of the latest retry.
-	result := fsm.Held{State: job.State, Reason: job.Reason, Class: job.Class}
-	if job.Held != nil {
-		result = *job.Held
-	}
-	switch {
-	case result.State != fsm.Failed:
-		event = passEnd(last, client.TimelinePassSucceeded)
-	case result.Class != "": // The failure is that of the next pass, which could not begin.
-		event = passEnd(last, client.TimelinePassEnded)
-	default:
-		event = passEnd(last, client.TimelinePassFailed)
-		event.Reason = fsm.DisplayReason(result.Reason)
-	}
-	event.Pass = job.Pass
-	return event, true
-}
-
-// healthEvents returns a job's latest alerts and recovery, and the current pause unless a user caused it.
-func healthEvents(s *fsm.State, job *fsm.Job) (events []client.TimelineEvent) {
-	switch {
-	case job.IdleSince == 0:
-	case job.PausedItself():
-		event := eventAt(job.IdleSince, client.TimelinePausedItself)
-		event.Reason = fsm.DisplayReason(job.Reason)
+	for _, change := range last.StatusChanges() {
+		event := eventAt(change.At, client.TimelineAlert)
+		event.Alerts = []string{ErrorShareAlert}
 		events = append(events, event)
-	case job.Suspended():
-		events = append(events, eventAt(job.IdleSince, client.TimelineWindowClosed))
-	}
-	addAlert := func(at int64, kinds ...string) {
-		event := eventAt(at, client.TimelineAlert)
-		event.Alerts = kinds
-		events = append(events, event)
-	}
-	if last, ok := s.LastNotified(ErrorShareKey(job)); ok {
-		addAlert(last.At, ErrorShareAlert)
-	}
-	h := job.HealthRecord()
-	if h.Recovered != 0 {
-		events = append(events, eventAt(h.Recovered, client.TimelineRecovered))
-	}
-	if h.Alert != nil {
-		addAlert(h.Alert.At, h.Alert.Kinds...)
 	}
 	return events
 }

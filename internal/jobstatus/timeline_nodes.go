@@ -11,7 +11,7 @@ import (
 )
 
 // NodeKeyPrefix and a node's ID form the key of the fsm.LastNotified that records the node's
-// latest change.
+// latest changes.
 const NodeKeyPrefix = "node/"
 
 // observationDelay is how long after a request the leader may observe its effect on a node.
@@ -27,7 +27,7 @@ var nodeActions = map[string]string{
 	"undrain": client.TimelineNodeUndrained,
 }
 
-// nodeEvents returns the changes of nodes between a job's submission and its end, oldest first. history
+// nodeEvents returns the changes of nodes since a job's submission, oldest first. history
 // must begin at the submission.
 func nodeEvents(s *fsm.State, job *fsm.Job, history []fsm.Event) []client.TimelineEvent {
 	names := map[string]string{}
@@ -50,25 +50,24 @@ func nodeEvents(s *fsm.State, job *fsm.Job, history []fsm.Event) []client.Timeli
 	keepOrder(requested)
 	for _, id := range s.NotifiedSubjects(NodeKeyPrefix) {
 		last, _ := s.LastNotified(NodeKeyPrefix + id)
-		event := eventAt(last.At, observedChange(last))
-		event.Node = cmp.Or(names[id], display.ShortID(id))
-		if last.At >= job.Submitted && !wasRequested(event, requested) {
-			observed = append(observed, event)
+		for _, change := range last.StatusChanges() {
+			event := eventAt(change.At, observedChange(change))
+			event.Node = cmp.Or(names[id], display.ShortID(id))
+			if change.At >= job.Submitted && !wasRequested(event, requested) {
+				observed = append(observed, event)
+			}
 		}
 	}
 	events := slices.Concat(requested, observed)
-	if hasEndedForGood(job) {
-		events = slices.DeleteFunc(events, func(e client.TimelineEvent) bool { return e.At.UnixNano() > job.Finished })
-	}
 	sortByTime(events)
 	return events
 }
 
-// observedChange returns the kind of the event that a node's record stands for.
-func observedChange(last fsm.LastNotified) string {
-	switch last.Value {
+// observedChange returns the kind of the event that a node's status stands for.
+func observedChange(change fsm.StatusChange) string {
+	switch change.Value {
 	case client.Alive:
-		if last.Health != nil && last.Health.Recovered == last.At {
+		if change.Recovered {
 			return client.TimelineNodeBack
 		}
 		return client.TimelineNodeJoined
@@ -88,7 +87,31 @@ func wasRequested(observed client.TimelineEvent, requested []client.TimelineEven
 	})
 }
 
-// hasEndedForGood reports whether a job runs again only if a user asks for it.
-func hasEndedForGood(job *fsm.Job) bool {
-	return job.State.Ended(job.RetryAt != 0) && !job.Scheduled()
+// hadEnded reports whether, at the given time, a job was going to run again only if a user asked for it.
+func hadEnded(job *fsm.Job, journal fsm.Journal, actions []client.TimelineEvent, at time.Time) bool {
+	var ended, resumed int64 // the latest of each before at
+	note := func(latest *int64, when int64) {
+		if when < at.UnixNano() {
+			*latest = max(*latest, when)
+		}
+	}
+	if job.State == fsm.Canceled { // The history may have dropped the action.
+		note(&ended, job.Finished)
+	}
+	for _, m := range journal.Milestones {
+		if m.Final {
+			note(&ended, m.At)
+		} else if m.Kind == fsm.MilestonePassStarted {
+			note(&resumed, m.At)
+		}
+	}
+	for _, e := range actions {
+		switch e.Kind {
+		case client.TimelineCanceled:
+			note(&ended, e.At.UnixNano())
+		case client.TimelineRetried, client.TimelineRestarted, client.TimelinePassRequested:
+			note(&resumed, e.At.UnixNano())
+		}
+	}
+	return ended > resumed
 }

@@ -218,6 +218,10 @@ func CutoverText(c *client.Cutover) string {
 func JobStateText(j *client.Job) string {
 	text := StateText(j.State, j.Reason)
 	switch {
+	case j.Repair != nil && j.Repair.Complete:
+		return text + " (repaired since by job " + j.Repair.Job + ")"
+	case j.Repair != nil:
+		return text + " (partly repaired since by job " + j.Repair.Job + ")"
 	case !j.Watching():
 	case j.State == fsm.Failed:
 		return text + " (only the last pass; the job will try again)"
@@ -235,6 +239,9 @@ func JobStateText(j *client.Job) string {
 // VerdictLines explains the reasons for a job's negative verdict that its state and its watch do not show,
 // each with its remedy.
 func VerdictLines(j *client.Job) (lines []string) {
+	if j.Repair != nil && j.Repair.Complete {
+		return nil
+	}
 	for _, d := range doubt.Unshown(j) {
 		lines = append(lines, DoubtText(&d))
 	}

@@ -167,11 +167,28 @@ func (in *intake) commit(ctx context.Context, g *group) error {
 	if err != nil {
 		cmd.Gap = protocol.OneLine("changes could not be stored: " + err.Error())
 	}
-	cmd.Batches = batches
+	cmd.Batches, cmd.LastKey = batches, in.lastKey(g.lines)
 	if cmd.Gap != "" {
 		defer in.reported.losses.Add(1)
 	}
 	return in.Propose(ctx, cmd)
+}
+
+// lastKey returns fsm.QueueChanges.LastKey. Only a cutover needs it.
+func (in *intake) lastKey(lines []batchLine) []byte {
+	wanted := false
+	in.Machine.Read(func(s *fsm.State) {
+		job := s.Job(in.id)
+		wanted = s.Level() >= fsm.LastKeyLevel && job != nil && job.Cutover().Stopped != 0
+	})
+	if !wanted || len(lines) == 0 {
+		return nil
+	}
+	last := lines[len(lines)-1]
+	if last.Bucket == "" {
+		return last.Key
+	}
+	return append([]byte(last.Bucket+"/"), last.Key...)
 }
 
 // close fails the open group and all later submissions.

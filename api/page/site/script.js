@@ -19,7 +19,8 @@
       link.remove();
     }
   }
-  if (new URLSearchParams(location.search).has("done")) { // show the confirmation only once
+  const confirmed = new URLSearchParams(location.search).has("done");
+  if (confirmed) { // show the confirmation only once
     const url = new URL(location.href);
     url.searchParams.delete("done");
     history.replaceState(null, "", url);
@@ -69,6 +70,11 @@
   if (document.getElementById("secret")) history.replaceState(null, "", here);
 
   if ("static" in live.dataset) return;
+
+  // An action is complete by the time it is confirmed. The page shows what follows from it, so the
+  // confirmation goes before it can contradict that. On the overview it may be a warning, and stays.
+  const confirmation = confirmed && location.pathname !== "/" && notice.querySelector(".notice:not(.bad)");
+  if (confirmation) setTimeout(() => confirmation.remove(), 4000);
 
   // Do not update a form that the user has started to fill in.
   live.addEventListener("input", (e) => e.target.form?.classList.add("begun"));

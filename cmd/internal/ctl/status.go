@@ -448,6 +448,9 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	if terminal {
 		row("phase", "%s", summary.Phase)
 		row("health", "%s", healthWord(j, summary.Status))
+		if j.Repair != nil {
+			row("repair", "job %s has copied the missing and different objects", j.Repair.Job)
+		}
 		if !slices.ContainsFunc(migration.ObstaclesOf(j), func(o client.Obstacle) bool { return o.Text == summary.Cause }) {
 			optional("cause", display.Printable(summary.Cause)) // An obstacle has its own row.
 		}

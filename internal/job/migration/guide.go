@@ -26,6 +26,9 @@ type Guidance struct {
 	// LateWrite is how long after the cutover began the latest change arrived. It is 0 unless that was later
 	// than EventDelay, and the cutover has not been ready yet.
 	LateWrite time.Duration
+	// LateWriteAt is when the latest change arrived, if that was too late to have preceded the end of the
+	// writes. Unlike LateWrite, it stays set once the cutover is ready. Otherwise it is nil.
+	LateWriteAt *time.Time
 	// LateCopies describes the objects that still had to be copied after it was safe to switch, or is nil.
 	LateCopies *client.Doubt
 }
@@ -35,7 +38,7 @@ func Guide(j *client.Job, maxLag time.Duration) Guidance {
 	final, w := cmp.Or(j.Final, &client.Final{}), WatchOf(j)
 	g := Guidance{
 		Delay: DelayOf(j, maxLag), Obstacles: final.Obstacles, Blocked: Step(final.Step) == Blocked,
-		LateWrite: lateWrite(w), LateCopies: lateCopies(j.Verdict),
+		LateWrite: lateWrite(w), LateWriteAt: lateWriteAt(w), LateCopies: lateCopies(j.Verdict),
 	}
 	isCaughtUp := g.Delay == NoDelay && len(g.Obstacles) == 0
 	switch {
@@ -57,15 +60,23 @@ func WatchOf(j *client.Job) *client.Watch {
 }
 
 func lateWrite(w *client.Watch) time.Duration {
-	c := w.Cutover
-	isUnderWay := c != nil && c.StoppedAt != nil && c.ReadyAt == nil
-	if !isUnderWay || w.LastChangeAt == nil {
+	at := lateWriteAt(w)
+	if at == nil || w.Cutover.ReadyAt != nil {
 		return 0
 	}
-	if late := w.LastChangeAt.Sub(*c.StoppedAt); late > EventDelay {
-		return late
+	return at.Sub(*w.Cutover.StoppedAt)
+}
+
+func lateWriteAt(w *client.Watch) *time.Time {
+	c, at := w.Cutover, w.LastChangeAt
+	if c == nil || c.StoppedAt == nil || at == nil {
+		return nil
 	}
-	return 0
+	followsReady := c.ReadyAt != nil && at.After(*c.ReadyAt)
+	if followsReady || at.Sub(*c.StoppedAt) > EventDelay {
+		return at
+	}
+	return nil
 }
 
 func lateCopies(v *client.Verdict) *client.Doubt {

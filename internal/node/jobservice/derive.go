@@ -22,7 +22,7 @@ const maxRepairKeys = 100_000
 // Derive returns the command that submits a job that verifies base or, if check is not nil, repairs
 // the differences that check found. The new job runs once and never deletes.
 func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted client.DerivedJob, nonce []byte) (fsm.SubmitJob, error) {
-	return svc.derive(ctx, base, nonce, func(spec *fsm.Spec) error {
+	cmd, err := svc.derive(ctx, base, nonce, func(spec *fsm.Spec) error {
 		spec.ID = wanted.ID
 		if check != nil {
 			return svc.selectDifferences(ctx, spec, base, check)
@@ -31,6 +31,13 @@ func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted cli
 		spec.Verify = wanted.Verify
 		return nil
 	})
+	if err != nil {
+		return cmd, err
+	}
+	if check != nil && svc.clusterLevel() >= fsm.RepairLevel {
+		cmd.Derived.Check = &fsm.CheckRun{Job: check.ID, Nonce: check.Nonce, Finished: check.Finished}
+	}
+	return cmd, nil
 }
 
 // derive returns the command that submits a job that runs once, with the spec of base as change leaves it.
