@@ -2,6 +2,7 @@ package page
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"html"
 	"net/http"
@@ -188,7 +189,12 @@ func TestCutoverPageShowsLateCopies(t *testing.T) {
 		j.State, j.Pass, j.Started, j.Counts.Copied = fsm.Succeeded, 2, 4, 6
 		j.Watch = &fsm.Watch{Cutover: fsm.Cutover{Stage: fsm.CutoverDone, Stopped: 2, Ready: 3, Switched: 4, Done: 5}}
 	})
-	b.get("/jobs/w/cutover").expect(t, http.StatusOK, "6 objects still had to be copied after the cutover")
+	b.respond("/v1/jobs/w/records", client.RecordList{Records: []json.RawMessage{
+		[]byte(`{"key":"early","outcome":"skipped"}`), []byte(`{"key":"late","outcome":"copied"}`),
+	}})
+	a := b.get("/jobs/w/cutover")
+	a.expect(t, http.StatusOK, "6 objects still had to be copied after the cutover")
+	a.expect(t, http.StatusOK, `<ul class="keys"><li><bdi>late</bdi></li></ul>`)
 }
 
 func TestCutoverNamesTheRepairOfItsOwnJob(t *testing.T) {

@@ -27,12 +27,13 @@ func (x *exchange) jobOptions(j *client.Job) (*jobOptions, error) {
 //
 //nolint:lll // Each message must be one literal, which is the key of its translation.
 func (o *jobOptions) whyNoRepair(j *client.Job) phrase {
+	copiesHistories := o.Versions == fsm.VersionsAll && !isDirectory(o.Source.URL)
 	switch {
 	case j.DerivedFrom != "":
 		return say("This job is itself a repair. To repair more objects, use the Verify tab of the original job.")
 	case j.Protected || j.Watch.Stage() != "":
 		return say("Repair is not available once a cutover has begun, because applications may have written to the destination. Inspect each difference, and replace by hand only the objects that are wrong.")
-	case o.Buckets.All || o.Versions == fsm.VersionsAll || strings.HasPrefix(o.Source.URL, "urllist:"):
+	case o.Buckets.All || copiesHistories || strings.HasPrefix(o.Source.URL, "urllist:"):
 		return say("Repair is not available for a job that copies all buckets, all versions or a URL list. To copy missing objects, run another pass. To replace a different object, first save and delete it at the destination, with all its versions if the job copies versions.")
 	}
 	return phrase{}

@@ -98,6 +98,7 @@ func TestReviewOfAParentOpensItsBucket(t *testing.T) {
 	s.planDeletions()
 	buckets := []client.Bucket{{Name: "photos", Job: "d"}}
 	s.respond("/v1/jobs/p", client.Job{ID: "p", Buckets: &client.BucketSummary{}})
+	s.respond("/v1/jobs/p/spec", specBetween("s3://", "s3://"))
 	s.respond("/v1/jobs/p/deletions", client.DeletionList{Total: 250})
 	s.respond("/v1/jobs/p/buckets", client.BucketList{Buckets: buckets})
 	wantVisible(t, s.browser().in(s.token("ann", fsm.Operator, 0)).get("/jobs/p/deletions").text, "Approve all (250)")
@@ -129,7 +130,7 @@ func TestUnmovedObjectsLeadToTheirReasons(t *testing.T) {
 	s := newStand(t)
 	s.addJob("m", specBetween("/a", "/b"))
 	s.respond("/v1/jobs/m/report", client.Totals{Job: j, Evidence: client.Evidence{UnmovedFor: map[string]int64{"the copy lacks: tag": 2}}})
-	wantVisible(t, s.browser().in(s.token("ann", fsm.Viewer, 0)).get("/jobs/m/unmoved").text, "2 objects were not moved", "the copy lacks: tag")
+	wantVisible(t, s.browser().in(s.token("ann", fsm.Viewer, 0)).get("/jobs/m/unmoved").text, "2 files were not moved", "the copy lacks: tag")
 }
 
 func TestBucketsAreNotCountedBeforeTheyAreListed(t *testing.T) {

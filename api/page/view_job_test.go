@@ -142,7 +142,7 @@ func TestSucceededJobShowsItsFailedCheck(t *testing.T) {
 	s.respond("/v1/jobs/j", jobstatus.NewJob(job))
 	page := s.browser().in(s.token("ann", fsm.Viewer, 0)).get("/jobs/j").text
 	wantVisible(t, page, "has not proven that both sides match")
-	wantVisible(t, page, "a check has found that 2 objects differ")
+	wantVisible(t, page, "a check has found that 2 files differ")
 }
 
 func TestReinstalledWorkerIsNamedOnce(t *testing.T) {

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -28,8 +29,13 @@ type story struct {
 
 func newStory(t *testing.T) story {
 	t.Helper()
+	return newStoryAt(t, fsm.MaxLevel)
+}
+
+func newStoryAt(t *testing.T, level int) story {
+	t.Helper()
 	s := newStand(t)
-	s.must(fsm.RaiseLevel{Level: fsm.MaxLevel}, fsm.NameNodes{Names: []fsm.NodeName{{ID: "node-2", Name: "nas"}}})
+	s.must(fsm.RaiseLevel{Level: level}, fsm.NameNodes{Names: []fsm.NodeName{{ID: "node-2", Name: "nas"}}})
 	file := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(file, []byte(s.token("ann", fsm.Operator, 0)), 0o600); err != nil {
 		t.Fatal(err)
@@ -74,13 +80,16 @@ func (s story) startPass() {
 	s.then(fsm.StartPass{Job: "j", Nonce: j.Nonce, Pass: j.Pass + 1, Clock: s.now().UnixNano()})
 }
 
-func (s story) finishPass(counts fsm.Counts) {
+func (s story) finishPass(counts fsm.Counts) { s.finishPassBefore(0, counts) }
+
+// finishPassBefore ends the pass, and plans the next one unless next is 0.
+func (s story) finishPassBefore(next int64, counts fsm.Counts) {
 	var task uint64
 	s.machine.Read(func(state *fsm.State) { task = slices.Collect(state.TasksOf("j"))[0].ID })
 	s.must(fsm.AssignTasks{Grants: []fsm.Grant{{Task: task, Node: ownNode}}})
 	s.must(fsm.AdvanceTask{Task: task, Epoch: s.index, Done: true, Counts: counts})
 	j := s.job("j")
-	s.then(fsm.FinishPass{Job: "j", Nonce: j.Nonce, Pass: j.Pass})
+	s.then(fsm.FinishPass{Job: "j", Nonce: j.Nonce, Pass: j.Pass, NextAt: next})
 }
 
 // observe records a change of a node, as the leader does.
@@ -144,12 +153,12 @@ func TestTimelineTellsTheStoryOfAJob(t *testing.T) {
 	s.startPass()
 	s.finishPass(fsm.Counts{Listed: 3, Copied: 1, Skipped: 2})
 	s.observe("after", client.Alive)
-	s.wantTitles("Job submitted", "Pass 1 started", "Job paused", "Node nas joined", "Job resumed", "Pass 1 ended",
+	s.wantTitles("Job submitted", "Pass 1 started", "Job paused", "Node nas joined", "Job resumed", "Pass 1 failed", "Alert raised",
 		"Pass 2 started", "Pass 2 succeeded", "Alert cleared")
 	page := s.shown(fsm.Viewer, english)
 	recent, earlier, _ := strings.Cut(page, "<details")
-	wantVisible(t, recent, "Alert cleared", "Pass 1 started")
-	wantVisible(t, earlier, "1 earlier event", "Job submitted")
+	wantVisible(t, recent, "Alert cleared", "Job paused")
+	wantVisible(t, earlier, "2 earlier events", "Job submitted")
 	if strings.Contains(page, "ann") {
 		t.Errorf("a viewer's timeline names the operator, although only operators may read the history:\n%s", page)
 	}
@@ -188,17 +197,20 @@ func TestTimelineNamesEachChangeOfANodeOnce(t *testing.T) {
 	s.wantTitles("Job submitted", "Node nas joined", "Node nas stopped")
 	s.later(time.Hour)
 	s.observe("node-2", client.Alive)
-	s.wantTitles("Job submitted", "Node nas joined", "Node nas stopped", "Node nas joined")
+	want := []string{"Job submitted", "Node nas joined", "Node nas stopped", "Node nas joined"}
+	s.wantTitles(want...)
 
 	alert := fsm.PostNotice{Key: jobstatus.NodeKeyPrefix + "node-2", First: true}
 	alert.Kind, alert.Value, alert.Alert = string(notify.NodeDead), client.Dead, &fsm.Alert{Condition: fsm.ConditionFailing}
 	s.then(alert)
-	s.wantTitles("Job submitted", "Node nas joined", "Node nas stopped", "Node nas was reported as down")
+	alert.Again = 1
+	s.then(alert) // A reminder is no change.
+	want = append(want, "Node nas was reported as down")
+	s.wantTitles(want...)
 	alert.Kind, alert.Value, alert.Alert = string(notify.NodeBack), client.Alive, &fsm.Alert{Condition: fsm.ConditionOK}
 	s.then(alert)
-	s.wantTitles("Job submitted", "Node nas joined", "Node nas stopped", "Node nas came back")
 	s.observe("node-2", client.Left)
-	s.wantTitles("Job submitted", "Node nas joined", "Node nas stopped", "Node nas left")
+	s.wantTitles(append(want, "Node nas came back", "Node nas left")...)
 }
 
 func TestTimelineShowsWhyAJobPausedItself(t *testing.T) {
@@ -238,7 +250,7 @@ func TestTimelineShowsTheStepsOfACutover(t *testing.T) {
 }
 
 func TestTimelineClaimsNoResultOrNumberThatIsUnknown(t *testing.T) {
-	s := newStory(t)
+	s := newStoryAt(t, 6)
 	s.submit("j")
 	for range 11 {
 		s.startPass()
@@ -247,14 +259,76 @@ func TestTimelineClaimsNoResultOrNumberThatIsUnknown(t *testing.T) {
 	s.then(fsm.PlanPass{Job: "j", Nonce: s.job("j").Nonce, Pass: 11, Class: "auth", Reason: "denied"})
 	s.wantTitles(slices.Concat([]string{"Job submitted", "Pass 1 started"}, slices.Repeat([]string{"A pass ended"}, 8),
 		[]string{"Pass 11 started", "Pass 11 ended", "Alert raised"})...)
+	s.then(fsm.RaiseLevel{Level: fsm.MaxLevel})
+	s.keepsEvents("a pass after the upgrade", s.startPass)
+}
+
+// keepsEvents checks that a step adds to the timeline, and changes none of its events.
+func (s story) keepsEvents(name string, step func()) {
+	s.t.Helper()
+	before := s.timeline().Events
+	step()
+	after := s.timeline().Events
+	if len(after) <= len(before) {
+		s.t.Fatalf("after %s, the timeline has %d events, want more than %d", name, len(after), len(before))
+	}
+	if diff := cmp.Diff(before, after[:len(before)]); diff != "" {
+		s.t.Errorf("%s has changed earlier events (-before +after):\n%s", name, diff)
+	}
+}
+
+func TestTimelineKeepsItsEvents(t *testing.T) {
+	s := newStory(t)
+	s.submit("j")
+	nonce := s.job("j").Nonce
+	act := func(verb string, cmd fsm.Command) func() {
+		return func() {
+			s.then(fsm.Recorded{Event: fsm.Event{Actor: "ann", Role: fsm.Admin, Verb: verb, Target: "j"}, Command: cmd})
+		}
+	}
+	s.keepsEvents("the first pass", s.startPass)
+	s.keepsEvents("an error", func() { s.then(fsm.PauseJob{Job: "j", Nonce: nonce, Class: "auth", Reason: "denied"}) })
+	s.keepsEvents("continue", func() { s.resume("j") })
+	s.keepsEvents("a failure", func() { s.finishPass(fsm.Counts{Listed: 3, Copied: 2, BytesCopied: 2000, Failed: 1}) })
+	s.observe("while the job had ended", client.Alive)
+	s.keepsEvents("retry", act("retry", fsm.RetryJob{Job: "j", Nonce: nonce}))
+	s.keepsEvents("a node", func() { s.observe("node-2", client.Alive) })
+	s.keepsEvents("the retry's end", func() { s.then(fsm.FinishPass{Job: "j", Nonce: nonce, Pass: 1}) })
+	base := s.job("j").SpecHash()
+	s.keepsEvents("edit", act("edit", fsm.EditJob{Job: "j", Nonce: nonce, Kind: fsm.TypeCopy, Base: base[:], Spec: []byte(`{"priority":1}`)}))
+	s.keepsEvents("redo", act("redo", fsm.RedoJob{Job: "j", Nonce: nonce}))
+	s.keepsEvents("another pass", s.startPass)
+	s.keepsEvents("a success", func() { s.finishPass(fsm.Counts{Listed: 3, Copied: 1, Skipped: 2}) })
+	s.keepsEvents("run", act("run", fsm.PlanPass{Job: "j", Nonce: nonce, Pass: 1, Now: true}))
+	s.keepsEvents("cancel", act("cancel", fsm.CancelJob{Job: "j", Nonce: nonce}))
+
+	var report struct{ Timeline []client.TimelineEvent }
+	text := s.browser().in(s.token("bob", fsm.Operator, 0)).get("/jobs/j/report.json").text
+	if err := json.Unmarshal([]byte(text), &report); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(s.timeline().Events, report.Timeline); diff != "" {
+		t.Errorf("report.json has another timeline (-API +report):\n%s", diff)
+	}
+}
+
+func TestTimelineCountsTheMilestonesThatItDrops(t *testing.T) {
+	s := newStory(t)
+	s.submit("j")
+	for range fsm.MaxMilestones {
+		s.startPass()
+		s.finishPass(fsm.Counts{Listed: 1, Copied: 1})
+	}
+	if d := s.timeline(); len(d.Events) != fsm.MaxMilestones+1 || d.Omitted != fsm.MaxMilestones {
+		t.Errorf("Timeline() has %d events and omits %d, want half of the passes in each", len(d.Events), d.Omitted)
+	}
 }
 
 func TestTimelineOfAFailedJobThatWillRunAgain(t *testing.T) {
 	s := newStory(t)
 	s.submit("j")
 	s.startPass()
-	s.finishPass(fsm.Counts{Listed: 1, Failed: 1})
-	s.then(fsm.PlanPass{Job: "j", Nonce: s.job("j").Nonce, Pass: 1, Next: s.now().Add(time.Hour).UnixNano()})
+	s.finishPassBefore(s.now().Add(time.Hour).UnixNano(), fsm.Counts{Listed: 1, Failed: 1})
 	s.observe("node-2", client.Alive)
 	want := []string{"Job submitted", "Pass 1 started", "Pass 1 failed", "Alert raised", "Node nas joined"}
 	s.wantTitles(want...)

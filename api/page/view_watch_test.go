@@ -102,6 +102,26 @@ func TestCutoverPageShowsALateWrite(t *testing.T) {
 	}
 }
 
+func TestCutoverPageStillNamesALateWriteWhenItIsReady(t *testing.T) {
+	b, second := signedInAs(t, fsm.Operator), int64(time.Second)
+	b.addWatching()
+	b.must(fsm.RaiseLevel{Level: fsm.MaxLevel})
+	j := b.job("watched")
+	b.must(fsm.StepCutover{Job: j.ID, Nonce: j.Nonce, Step: fsm.StepStopped})
+	change := func(key string) string {
+		batch := fsm.ChangeBatch{Segment: fsm.Segment{Name: make([]byte, 32), Lines: 1}, Since: 1}
+		b.must(fsm.QueueChanges{Job: j.ID, Nonce: j.Nonce, Batches: []fsm.ChangeBatch{batch}, LastKey: []byte(key)})
+		return b.get("/jobs/watched/cutover").text
+	}
+	if text := change("in-time"); strings.Contains(text, "late-write") {
+		t.Errorf("the page reports a change that was made before writes stopped:\n%s", text)
+	}
+	b.later(time.Second)
+	c := &b.job("watched").Watch.Cutover // Nothing else reads the state now.
+	c.Stage, c.Ready, c.Listens = fsm.CutoverReady, c.Stopped+second/2, true
+	wantVisible(t, change("<b>late"), "An application may still be writing", "Latest change: <b>late")
+}
+
 func TestStrictCutoverComparesAgainOnlyAfterAGap(t *testing.T) {
 	c := &client.Cutover{Stage: client.CutoverComparing, Strict: true, SwitchedAt: new(time.Unix(1e9, 0))}
 	for _, gap := range []*client.Gap{nil, {}} {

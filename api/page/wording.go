@@ -90,8 +90,10 @@ func fileTemplates(lang string, all *template.Template) (*template.Template, err
 const fileVariant = "+files"
 
 // ReadsDirectory reports whether the job's source is a directory.
-func (h jobHead) ReadsDirectory() bool {
-	return strings.HasPrefix(h.Spec.Source.URL, "file:") || strings.HasPrefix(h.Spec.Source.URL, "/")
+func (h jobHead) ReadsDirectory() bool { return isDirectory(h.Spec.Source.URL) }
+
+func isDirectory(location string) bool {
+	return strings.HasPrefix(location, "file:") || strings.HasPrefix(location, "/")
 }
 
 // variantOf returns the key of the templates that render data in a language.

@@ -211,7 +211,8 @@
   const follow = () => {
     stream = new EventSource("/page/events");
     const soon = () => lookIn(1100);
-    for (const name of ["job", "node", "leader"]) stream.addEventListener(name, soon);
+    // A stream begins with a reset. The page may predate it, because it was cached or took time to load.
+    for (const name of ["job", "node", "leader", "reset"]) stream.addEventListener(name, soon);
     // A job's own pages show its changes at once, including those from before the stream began.
     const [, section, shown] = location.pathname.split("/");
     if (section === "jobs") {

@@ -11,6 +11,7 @@ import (
 
 func TestGuide(t *testing.T) {
 	stopped := time.Unix(1e9, 0)
+	late := new(stopped.Add(time.Minute))
 	obstacles := []client.Obstacle{{Code: fsm.DoubtConflicts}}
 	in := func(stage string, lastChange time.Duration) func(*client.Job) {
 		return func(j *client.Job) {
@@ -29,9 +30,9 @@ func TestGuide(t *testing.T) {
 		"behind":      {func(j *client.Job) { j.Watch.Backlog, j.Watch.LagSeconds = 1, 60 }, Guidance{Delay: DelayBacklog}},
 		"an obstacle": {func(j *client.Job) { j.Final.Obstacles = obstacles }, Guidance{Obstacles: obstacles}},
 		"draining":    {in(client.CutoverDraining, EventDelay), Guidance{Delay: DelayQuiet}},
-		"late write":  {in(client.CutoverDraining, time.Minute), Guidance{Delay: DelayQuiet, LateWrite: time.Minute}},
-		"preparing":   {in(client.CutoverPreparing, time.Minute), Guidance{Delay: DelayQuiet, LateWrite: time.Minute}},
-		"ready":       {in(client.CutoverReady, time.Minute), Guidance{Due: fsm.StepSwitched}},
+		"late write":  {in(client.CutoverDraining, time.Minute), Guidance{Delay: DelayQuiet, LateWrite: time.Minute, LateWriteAt: late}},
+		"preparing":   {in(client.CutoverPreparing, time.Minute), Guidance{Delay: DelayQuiet, LateWrite: time.Minute, LateWriteAt: late}},
+		"ready":       {in(client.CutoverReady, time.Minute), Guidance{Due: fsm.StepSwitched, LateWriteAt: late}},
 		"done":        {in(client.CutoverDone, 0), Guidance{}},
 		"withdrawn": {func(j *client.Job) {
 			in(client.CutoverReady, 0)(j)

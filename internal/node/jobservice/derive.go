@@ -75,6 +75,11 @@ func (svc *Service) derive(ctx context.Context, base *fsm.Job, nonce []byte, cha
 
 // selectDifferences changes spec to copy the objects that check found to be missing or different.
 func (svc *Service) selectDifferences(ctx context.Context, spec *fsm.Spec, base, check *fsm.Job) error {
+	if strings.HasPrefix(spec.Source.URL, "file:") && spec.Versions == fsm.VersionsAll {
+		// The migration of a directory has these keys from its preset, although it has no histories.
+		spec.Versions, spec.Preserve.ObjectLock = "", false
+		spec.Buckets, spec.Migration = fsm.BucketsSpec{}, fsm.MigrationSpec{}
+	}
 	if err := checkRepairable(spec, base, check); err != nil {
 		return api.InvalidJob(err)
 	}
