@@ -62,7 +62,8 @@ func (r jobRow) Repaired() bool { return r.Status.Phase == jobstatus.Repaired }
 
 // Lively reports whether the job's pages should refresh often.
 func (r jobRow) Lively() bool {
-	return r.State == fsm.Running || r.State == fsm.Pending || r.Watching()
+	inPass := r.State == fsm.Running || r.State == fsm.Pending
+	return inPass || r.Watching() || r.Status.Phase == jobstatus.CuttingOver // A cutover also advances between passes.
 }
 
 // Lag returns the lag of a watching job in seconds, rounded up.

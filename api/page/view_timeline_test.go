@@ -295,7 +295,9 @@ func TestTimelineKeepsItsEvents(t *testing.T) {
 	s.keepsEvents("a node", func() { s.observe("node-2", client.Alive) })
 	s.keepsEvents("the retry's end", func() { s.then(fsm.FinishPass{Job: "j", Nonce: nonce, Pass: 1}) })
 	base := s.job("j").SpecHash()
-	s.keepsEvents("edit", act("edit", fsm.EditJob{Job: "j", Nonce: nonce, Kind: fsm.TypeCopy, Base: base[:], Spec: []byte(`{"priority":1}`)}))
+	s.keepsEvents("edit", act("edit", fsm.EditJob{
+		Job: "j", Nonce: nonce, Kind: fsm.TypeCopy, Base: base[:], Scope: fsm.EditLive, Spec: []byte(`{"priority":1}`),
+	}))
 	s.keepsEvents("redo", act("redo", fsm.RedoJob{Job: "j", Nonce: nonce}))
 	s.keepsEvents("another pass", s.startPass)
 	s.keepsEvents("a success", func() { s.finishPass(fsm.Counts{Listed: 3, Copied: 1, Skipped: 2}) })

@@ -33,6 +33,13 @@ func TestPagesShowWatch(t *testing.T) {
 	}
 }
 
+func TestCutoverIsLivelyBetweenPasses(t *testing.T) {
+	j := &client.Job{State: fsm.Succeeded, Final: &client.Final{Step: "check", Cutover: &client.Cutover{Stage: client.CutoverComparing}}}
+	if !newRow(j).Lively() {
+		t.Error("Lively() = false while the check of a cutover runs, want true")
+	}
+}
+
 func TestWatchSection(t *testing.T) {
 	w := &client.Watch{
 		State: client.WatchCatchingUp, LagSeconds: 41.5, Backlog: 1234, Failing: 2, Held: 3, Problem: "<denied>", Detail: "one\ntwo",

@@ -47,7 +47,7 @@ func (u jobsUser) add(id, source, destination, keys string) {
 
 func (u jobsUser) open(id string) {
 	u.t.Helper()
-	u.follow(`nav [href="/"]`, "#job-"+id+" a")
+	u.check(u.Go(fmt.Sprint("http://127.0.0.1:", u.at.ports.HTTP, "/jobs/", id)))
 }
 
 func (u jobsUser) text(selector string) (text string) {
@@ -186,15 +186,14 @@ func (u jobsUser) repair() {
 
 func (u jobsUser) pauseAndResume() {
 	u.answer("pause")
-	u.shows(".top .state", "paused")
-	u.lacks("#notice .notice")
-
-	// Without its timers for regular refreshes, only an event can update the page.
+	// Once the page has lost its timer for regular refreshes, only an event can update it.
 	u.check(u.Run(`(() => {
 		const original = setTimeout;
-		for (let id = original(() => {}); id > 0; id--) clearTimeout(id);
-		window.setTimeout = (f, ms) => ms < 3000 ? original(f, ms) : 0;
+		window.setTimeout = (f, ms) => ms < 3000 ? original(f, ms) : (window.timerLost = true, 0);
 	})()`, nil))
+	u.shows(".top .state", "paused")
+	u.lacks("#notice .notice")
+	u.until("the page has lost its timer", "window.timerLost === true")
 	u.at.must(u.t, "ctl", "continue", "share")
 	u.until("the page shows by itself that the job runs", "!document.querySelector('.top .state.paused')")
 }

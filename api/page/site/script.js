@@ -118,7 +118,7 @@
     }
   };
 
-  let tag = "", timer = 0, due = 0, lost = 0, asking = false, outdated = false, eventIndex = "", stream = null, said = "";
+  let tag = "", timer = 0, due = 0, lost = 0, asking = false, outdated = false, eventIndex = "", eventAt = 0, stream = null, said = "";
   const say = (text, bad) => {
     if (said === text) return;
     said = text;
@@ -203,14 +203,19 @@
       asking = false;
     }
     const lively = live.querySelector("[data-lively=true]");
-    lookIn(lost ? 3000 : outdated ? 0 : lively ? 5000 : 20000);
+    // The node may serve a page from before the latest event for 15 seconds.
+    const mayPredateEvent = Date.now() - eventAt < 15000;
+    lookIn(lost ? 3000 : outdated ? 0 : lively || mayPredateEvent ? 5000 : 20000);
   };
 
   // follow subscribes to events, each of which triggers a refresh. Browsers allow only a few
   // connections per host, so only visible pages subscribe.
   const follow = () => {
     stream = new EventSource("/page/events");
-    const soon = () => lookIn(1100);
+    const soon = () => {
+      eventAt = Date.now();
+      lookIn(1100);
+    };
     // A stream begins with a reset. The page may predate it, because it was cached or took time to load.
     for (const name of ["job", "node", "leader", "reset"]) stream.addEventListener(name, soon);
     // A job's own pages show its changes at once, including those from before the stream began.
