@@ -29,6 +29,7 @@ func TestJobPagesTellTheTruth(t *testing.T) {
 	u.retryDeadLinks()
 	u.migrateDirectory()
 	u.checkConsole()
+	u.removeFromTerminal()
 }
 
 func (u jobsUser) write(path, text string) string {
@@ -160,6 +161,15 @@ func (u jobsUser) migrateDirectory() {
 	u.says("Job removed.")
 	if jobs := u.text("#jobs"); strings.Contains(jobs, "share") || strings.Contains(jobs, "check-") {
 		u.t.Errorf("the overview lists %s, want neither the migration nor its checks and repairs", jobs)
+	}
+}
+
+func (u jobsUser) removeFromTerminal() {
+	u.open("accepted")
+	u.follow("#act-verify", "#start-verify")
+	check := u.text("#results a")
+	if out := u.at.must(u.t, "ctl", "rm", "accepted", "--json"); !strings.Contains(string(out), check) {
+		u.t.Errorf("ctl rm = %s, want it to name the check %s, which remains", out, check)
 	}
 }
 
