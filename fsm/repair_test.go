@@ -69,3 +69,17 @@ func TestRetryOfACheckForgetsItsRepair(t *testing.T) {
 		t.Errorf("RepairedBy = %q, and %q after a retry; want r, and none", check.RepairedBy, got.RepairedBy)
 	}
 }
+
+// A finding that stayed would keep the job in doubt after each later repair, once its check is removed.
+func TestRepairDropsTheFindingOfItsCheck(t *testing.T) {
+	var repair *Job
+	call := func(s *scene) int {
+		s.noteRepair(repair)
+		return len(s.destinations[0].Writers) - 1
+	}
+	checkRule(t, func(s *scene) { repair = s.checkAndRepair() }, call, []ruleCase[int]{
+		{"its own", nil, 0},
+		{"of an earlier run", func(s *scene) { s.entry.Found.Began = 50 }, 1},
+		{"merged with others", func(s *scene) { s.entry.Found.Failed = nil }, 1},
+	})
+}
