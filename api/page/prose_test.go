@@ -115,6 +115,13 @@ func TestProblemsOfferTheActionsThatTheyName(t *testing.T) {
 	wantAbsent(t, problemsFor(false), "ctl ", "href=", "<button")
 }
 
+func TestJobOfADirectoryShowsNoCommands(t *testing.T) {
+	j := &client.Job{ID: "j", State: fsm.Waiting, Reason: "if no pass starts, run brigade ctl run JOB"}
+	head := jobHead{jobRow: newRow(j)}
+	head.Spec.Source.URL = "file:///srv/"
+	wantVisible(t, rendered(t, "job.html", newDetail(head)), "if no pass starts, choose Run a pass now")
+}
+
 func TestAdviceOffersTheCutover(t *testing.T) {
 	head := jobHead{jobRow: newRow(&client.Job{ID: "j", State: fsm.Succeeded}), Operates: true}
 	links := head.ActionsFor(problem{Advice: "when the cause has been fixed, run brigade ctl cutover j --step stopped"})

@@ -80,8 +80,8 @@ func fileTemplates(lang string, all *template.Template) (*template.Template, err
 			return filePhrase(lang, counted(reflect.ValueOf(n).Int(), one, many))
 		},
 		"translated": func(text string, m *client.Message) string { return fileMessage(TranslateMessage(lang, text, m)) },
-		"message": func(text string, coded ...*client.Message) string {
-			return truncateReason(fileMessage(TranslateMessage(lang, text, coded...)))
+		"message": func(text string, coded ...*client.Message) template.HTML {
+			return prose(lang, truncateReason(fileMessage(TranslateMessage(lang, text, coded...))))
 		},
 	}), nil
 }
