@@ -32,6 +32,14 @@ func (j *Job) decideOutcome(c FinishPass, level int) {
 	j.endMoves()
 }
 
+// ForeseenFailure returns the reason why a pass that ends with j's counts would fail, or "". It lets a
+// plan apply the rules of a real pass.
+func (j *Job) ForeseenFailure() string {
+	ended := clone(j)
+	ended.decideOutcome(FinishPass{}, MaxLevel)
+	return DisplayReason(ended.Reason)
+}
+
 // SourceEmptied reports whether the source of a scheduled job is empty although an earlier pass
 // found objects in it. Scheduled jobs run unattended, so a missing mount or a renamed prefix could
 // otherwise go unnoticed.

@@ -90,7 +90,7 @@ type Preview struct {
 	Name     string     // the object's name at the source
 	Tier     store.Tier // the tier of the source object's storage class
 	Effort   Cost
-	Refused  bool   // the copy would fail because the destination cannot store the key
+	Refused  bool   // the copy would fail, usually because the destination cannot store the key
 	Present  bool   // the key exists at both the source and the destination
 	ToDelete bool   // a destination-only object that the job would delete, subject to its deletion limits
 	OwnCopy  bool   // with ToDelete, the object is a migration's own unchanged copy
@@ -101,6 +101,9 @@ type Preview struct {
 	Blocked bool   // the copy is blocked only by a stale file or directory that the job may delete
 	Fails   bool   // the pass would fail on this key because a store cannot be read
 
+	// Unreadable is set for a dead link, and for any other entry of a list that would fail at the
+	// source. The latter also has Refused.
+	Unreadable *Unreadable
 	// Existing is the size in bytes of the key's versions that need no copy. Size excludes them. It is
 	// 0 unless a history would be copied in part.
 	Existing int64

@@ -347,6 +347,21 @@ func (t *taskRun) previewInvalid(line *keylist.Line) Preview {
 	return Preview{Key: line.Key, Action: "copy", Reason: reason, Refused: true}
 }
 
+// Unreadable describes an entry of a job's list that the source does not deliver. It has no secrets.
+type Unreadable struct {
+	URL   string // "" in a key list
+	Class store.Class
+	Cause string
+}
+
+func newUnreadable(line *keylist.Line, err error) *Unreadable {
+	cause := err
+	if e, ok := errors.AsType[*store.Error](err); ok && line.Origin != "" && e.Err != nil {
+		cause = e.Err // The rest repeats the URL.
+	}
+	return &Unreadable{URL: store.RedactURLs(line.Origin), Class: store.ClassOf(err), Cause: store.RedactURLs(cause.Error())}
+}
+
 func (t *taskRun) previewLine(ctx context.Context, line *keylist.Line) (Preview, error) {
 	v := Preview{Key: line.Key, Size: max(0, line.Size), Action: "filter", Reason: t.job.Filter.KeyReason(line.Key)}
 	if v.Reason != "" {
@@ -360,9 +375,17 @@ func (t *taskRun) previewLine(ctx context.Context, line *keylist.Line) (Preview,
 	switch {
 	case store.ClassOf(err) == store.NotFound:
 		v.Reason = "not at the source"
+		if line.Origin != "" {
+			v.Unreadable = newUnreadable(line, err)
+		}
 		return v, nil
 	case err != nil:
-		return v, fmt.Errorf("stat %q: %w", line.Key, err)
+		if !listing.IsObjectError(listing.AsObjectError(ctx, t.requests.Source(), err)) {
+			return v, fmt.Errorf("stat %q: %w", line.Key, err)
+		}
+		v.Action, v.Refused, v.Unreadable = "copy", true, newUnreadable(line, err)
+		v.Reason = v.Unreadable.Cause
+		return v, nil
 	}
 	src.Key, v.Size = line.Key, src.Size
 	if v.Reason = t.job.excludeReason(&src); v.Reason != "" {

@@ -114,6 +114,12 @@ type Plan struct {
 	Warnings      []string         `json:"warnings,omitempty"`
 	Leftovers     []Leftover       `json:"leftovers,omitempty"` // Everything that would stay behind; see Job.
 
+	// Why the job would fail, prove nothing, or not become safe to switch. See also DeleteRefused.
+	Guards []Doubt `json:"guards,omitempty"`
+	// Number of entries in the job's list that cannot be read, including dead links.
+	Unreadable      int64      `json:"unreadable,omitempty"`
+	FirstUnreadable []KeyError `json:"first_unreadable,omitempty"` // The first 20 of them.
+
 	// The first 1,000 buckets of a job with buckets.all, ordered by name.
 	Buckets     []PlanBucket `json:"buckets,omitempty"`
 	MoreBuckets int64        `json:"more_buckets,omitempty"` // Number of buckets that are not listed.

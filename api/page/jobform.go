@@ -2,6 +2,7 @@ package page
 
 import (
 	"cmp"
+	"crypto/rand"
 	"errors"
 	"maps"
 	"net/http"
@@ -14,18 +15,31 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
-// maxDraftForm is the maximum size of a job's or a remote's form, in bytes.
-const maxDraftForm = 4 << 20
+const (
+	// maxDraftForm is the maximum size of a remote's form, and of a job's without its list, in bytes.
+	maxDraftForm = 4 << 20
+	// maxJobForm has room for a list that is encoded in the form, and for another that replaces it.
+	maxJobForm = maxDraftForm + 3*maxListSize
+	// draftField holds the ID under which form.js remembers the input for the browser's history.
+	draftField = "draft"
+	// postedField is present if the page responds to a form, and so has input that form.js must remember.
+	postedField = "posted"
+)
 
 func jobFormScreens() []screen {
 	form := func(pattern string) screen {
 		return screen{
-			pattern: pattern, role: fsm.Operator, maxForm: maxDraftForm, get: showJobForm, post: postJobForm,
-			secret: func(field string) bool { return isRemoteSecret(field) || field == plannedField },
-			scrub:  maskCustomerKeys,
+			pattern: pattern, role: fsm.Operator, maxForm: maxJobForm, get: showJobForm, post: postJobForm,
+			secret: isJobSecret, scrub: maskCustomerKeys,
 		}
 	}
 	return []screen{form("/new"), form("/jobs/{id}/edit"), {pattern: "/plans/{id}", role: fsm.Operator, get: showPlanProgress}}
+}
+
+// isJobSecret reports whether a field of the job form may have secrets that its name does not suggest.
+func isJobSecret(field string) bool {
+	ofList := []string{listTextField, listFileField, listFileField + fileNameSuffix, heldListField}
+	return isRemoteSecret(field) || field == plannedField || slices.Contains(ofList, field)
 }
 
 // maskCustomerKeys masks the SSE-C keys in the draft of an expired session. If they were dropped like
@@ -48,6 +62,7 @@ type jobForm struct {
 	base   map[string]string // the values that an edit started from
 	errs   map[string]string // by field name
 	preset map[string]string // the values that the job's preset gives to unset keys; set by check
+	list   *formList         // nil if none was pasted or uploaded
 
 	cluster clusterFacts
 
@@ -80,6 +95,7 @@ func loadJobForm(x *exchange) (*jobForm, error) {
 	}
 	x.restoreSecrets(heldField, f.values)
 	f.readSides()
+	f.readList()
 	return f, nil
 }
 
@@ -203,6 +219,9 @@ func (f *jobForm) readFile() error {
 
 // isSecret reports whether a field holds a secret, or a URL with a password in it.
 func (f *jobForm) isSecret(name string) bool {
+	if name == "source.url" && f.hasListSource() && f.p.cfg.Lists.HasSecrets(f.value(name)) {
+		return true
+	}
 	return maskURLs(f.values[name]) != f.values[name] ||
 		slices.ContainsFunc(f.keys, func(k client.JobKey) bool { return k.Key == name && k.Secret })
 }
@@ -244,7 +263,11 @@ func (f *jobForm) reject(problem *client.Problem) error {
 func (f *jobForm) hidden() map[string]string {
 	fields, held := f.holdSecrets(heldField, f.values, f.isSecret)
 	fields[heldField], fields[baseField] = held, f.encodedBase()
-	fields["instance"] = f.instance
+	fields["instance"], fields[draftField] = f.instance, cmp.Or(f.form.Get(draftField), rand.Text())
+	if f.form != nil {
+		fields[postedField] = "true"
+	}
+	f.holdList(fields)
 	for name, price := range f.prices() {
 		fields[pricePrefix+name] = price
 	}

@@ -25,6 +25,8 @@ func advancedKeys(goalName string) []string {
 			"watch.source window " + deletions + "migration.keep_newer migration.check " + credentials,
 		"copy": patterns + "filter.since buckets.all buckets.settings versions preserve.acl " + speed +
 			"schedule.cron schedule.zone watch.source window delete.mode " + deletions + credentials,
+		"download": patterns + "filter.keys_required limits.host_connections limits.host_requests " + speed +
+			"schedule.cron schedule.zone window " + credentials,
 		"sync": patterns + "buckets.all buckets.exclude buckets.settings versions preserve.acl " + speed +
 			"watch.interval watch.max_lag window " + deletions + "delete.trash update " + credentials,
 		"move": patterns + "filter.min_age preserve.acl " + speed + "schedule.every watch.source window " +
@@ -34,6 +36,23 @@ func advancedKeys(goalName string) []string {
 		"list": patterns + "filter.since filter.min_size filter.max_size limits.requests placement.nodes " +
 			"schedule.every " + sourceKeys,
 	}[goalName])
+}
+
+// isOnlyForBuckets reports whether a key needs no control, because it is unset, and has no effect on
+// the directories that the job names.
+func (f *jobForm) isOnlyForBuckets(key string) bool {
+	if f.values[key] != "" || f.errs[key] != "" {
+		return false
+	}
+	switch key {
+	case "buckets.create":
+		return f.isDirectory("destination")
+	case "buckets.all", "buckets.include", "buckets.exclude", "buckets.rename":
+		return f.isDirectory("source") && f.isDirectory("destination")
+	case "buckets.settings", "versions", "migration.users":
+		return f.isDirectory("source")
+	}
+	return false
 }
 
 // groupTitle returns the title of the section under Advanced that a key belongs to.
@@ -62,7 +81,7 @@ func (f *jobForm) advanced(g goal) (sections []*formSection) {
 	labels := f.keyLabels()
 	for _, key := range advancedKeys(g.Name) {
 		k, ok := f.key(key)
-		if !ok {
+		if !ok || f.isOnlyForBuckets(key) {
 			continue
 		}
 		title := f.groupTitle(key)

@@ -83,6 +83,9 @@ func (f *jobForm) save(confirmed bool) error {
 		return err
 	}
 	changed := f.rebase(current)
+	if _, err := f.uploadList(); err != nil {
+		return err
+	}
 	c, err := f.check()
 	switch {
 	case err != nil:

@@ -29,6 +29,8 @@ func (f *jobForm) keyLabels() map[string]string {
 		"source.url": f.t("Source"), "destination.url": f.t("Destination"), "id": f.t("Job name"),
 		"filter.include": f.t("Include"), "filter.exclude": f.t("Exclude"), "filter.since": f.t("Modified since"),
 		"filter.min_size": f.t("Minimum size"), "filter.max_size": f.t("Maximum size"),
+		"filter.keys_required":    f.t("Fail if a link is dead"),
+		"limits.host_connections": f.t("Connections to each host"), "limits.host_requests": f.t("Requests to each host"),
 		"filter.min_age": f.t("Minimum age"), "verify_until": f.t("Modified until"),
 
 		"buckets.all": f.t("All buckets"), "buckets.include": f.t("Include buckets"), "buckets.exclude": f.t("Exclude buckets"),
@@ -128,7 +130,7 @@ func (f *jobForm) choiceFields(g goal) (fields []*formField) {
 	wording := f.choices(g)
 	for _, key := range g.choices {
 		k, ok := f.key(key)
-		if !ok {
+		if !ok || f.isOnlyForBuckets(key) {
 			continue
 		}
 		c, byDefault := wording[key], f.defaultOf(k)
@@ -155,7 +157,7 @@ func (f *jobForm) choiceFields(g goal) (fields []*formField) {
 }
 
 // keyMention matches a job key in a message, with the value that the message asks for.
-var keyMention = lazyre.New(`\b(?:[a-z_]+\.[a-z_]+(?:=true)?|versions=all)\b`)
+var keyMention = lazyre.New(`\b(?:[a-z_]+\.[a-z_]+(?:=true|=false)?|versions=all)\b`)
 
 // flagMention matches a flag that a message gives beside a job key. A group holds the key if it follows.
 var flagMention = lazyre.New(` \(--[a-z -]+\)|--[a-z-]+ \(job key ([a-z_.]+)\)`)
@@ -234,6 +236,9 @@ func (f *jobForm) showFields() error {
 	for _, side := range []string{"source", "destination"} {
 		step.Sides = append(step.Sides, f.sideField(side, hidden[side+".url"], remotes.Remotes))
 	}
+	if step.Goal.Name == "copy" || f.hasListSource() {
+		f.offerList(step.Sides[0], hidden)
+	}
 	step.Choices = f.choiceFields(step.Goal)
 	step.Name = &formField{Name: "id", Label: f.keyLabels()["id"], ReadOnly: f.id != ""}
 	if f.id == "" {
@@ -257,6 +262,9 @@ func (f *jobForm) showFields() error {
 			s.Open = s.Open || field.Focus || field.Value != initial[field.Name]
 			delete(hidden, field.Name)
 		}
+	}
+	if list := step.Sides[0].Side.List; list != nil {
+		sections = slices.Insert(sections, 0, &formSection{Fields: []*formField{list.Text}})
 	}
 	focusFirstError(sections)
 	step.Open = slices.ContainsFunc(step.Advanced, func(s *formSection) bool { return s.Open })

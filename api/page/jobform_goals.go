@@ -24,9 +24,13 @@ type goal struct {
 const goalAllowance = "1000"
 
 func (f *jobForm) goals() []goal {
+	migrate := f.t("Migrate a server, bucket or directory")
+	if f.isDirectory("source") {
+		migrate = f.t("Migrate a directory")
+	}
 	return []goal{
 		{
-			"migrate", f.t("Migrate a server or bucket"),
+			"migrate", migrate,
 			f.t("Copy everything that both sides support while your applications keep running, then switch over and get a signed report."),
 			// In a cluster, only a watching job has a cutover, which installs the last settings.
 			map[string]string{"preset": "migrate", "watch.source": fsm.WatchAuto, "delete.allowance": goalAllowance},
@@ -44,6 +48,10 @@ func (f *jobForm) goals() []goal {
 		{
 			"move", f.t("Move objects"), f.t("Copy objects, and delete each one from the source once its copy is proven."),
 			map[string]string{"move.enabled": "true"}, []string{"buckets.create", "preserve.tags", "move.prune_dirs"},
+		},
+		{
+			"download", f.t("Download a list of URLs"), f.t("Paste or upload a list, and copy the content of each URL."),
+			map[string]string{"source.url": listScheme}, []string{"buckets.create", "schedule.every"},
 		},
 		{
 			"verify", f.t("Verify a copy"), f.t("Compare two locations and list the differences. Nothing is written."),
@@ -66,6 +74,8 @@ func (f *jobForm) goal() goal {
 		name = "migrate"
 	case f.watches():
 		name = "sync"
+	case f.hasListSource():
+		name = "download"
 	}
 	all := f.goals()
 	return all[slices.IndexFunc(all, func(g goal) bool { return g.Name == name })]
@@ -105,7 +115,12 @@ func (f *jobForm) deletionLimits() string {
 	default:
 		amount = f.t("the larger of %s objects and %s (at most %s)", formatCount(allowance), share, formatCount(limit))
 	}
-	if f.watches() {
+	switch isDirectory := f.isDirectory("destination"); {
+	case isDirectory && f.watches():
+		return f.t("Deleting more than %s from the directory in 24 hours needs your approval. The limits are under Advanced.", amount)
+	case isDirectory:
+		return f.t("Deleting more than %s from the directory in one pass needs your approval. The limits are under Advanced.", amount)
+	case f.watches():
 		return f.t("Deleting more than %s from a bucket in 24 hours needs your approval. The limits are under Advanced.", amount)
 	}
 	return f.t("Deleting more than %s from a bucket in one pass needs your approval. The limits are under Advanced.", amount)

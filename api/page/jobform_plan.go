@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
@@ -28,6 +29,8 @@ type plannedJob struct {
 
 	Run      string // the ID of the client.PlanRun
 	Optional bool   // see jobForm.plan
+
+	ListWarnings []string // about the lines of the form's list
 
 	Notice *notice // why the plan was made again; nil for a first plan
 }
@@ -54,6 +57,17 @@ type planRow struct {
 
 // Readable returns a location for display.
 func (*planStep) Readable(location string) string { return readableURL(location) }
+
+// MoreUnreadable returns the number of unreadable objects that the plan does not name.
+func (p *planStep) MoreUnreadable() int64 { return p.Unreadable - int64(len(p.FirstUnreadable)) }
+
+// RefusesDeletions reports whether a guard would keep the first pass from deleting what it selects.
+func (p *planStep) RefusesDeletions() bool { return p.Deletes && p.DeleteRefused != "" }
+
+// BlocksSwitch reports whether a guard stops only the cutover, and lets the passes succeed.
+func (*planStep) BlocksSwitch(guard client.Doubt) bool {
+	return doubt.Of(guard.Code).Subject == doubt.Switch
+}
 
 // Failing returns the number of listed buckets that would fail.
 func (p *planStep) Failing() (n int) {
@@ -125,6 +139,10 @@ func (f *jobForm) remoteRevisions() (map[string]string, error) {
 // plan starts the job's plan. If optional is set, it offers to start a job that cannot be planned,
 // because other nodes may have paths and credentials that this one lacks.
 func (f *jobForm) plan(optional bool) error {
+	warnings, err := f.uploadList()
+	if err != nil {
+		return err
+	}
 	remotes, remotesErr := f.remoteRevisions()
 	c, err := f.check()
 	if err := errors.Join(err, remotesErr); err != nil {
@@ -135,7 +153,10 @@ func (f *jobForm) plan(optional bool) error {
 		return err
 	}
 	c.Job["id"] = run.Plan.ID
-	return f.showPlan(&plannedJob{c.Job, wire.NewIdempotencyKey(), remotes, run.ID, optional, f.notice}, &run)
+	return f.showPlan(&plannedJob{
+		Job: c.Job, Key: wire.NewIdempotencyKey(), Remotes: remotes, Run: run.ID, Optional: optional,
+		ListWarnings: warnings, Notice: f.notice,
+	}, &run)
 }
 
 func planPath(id string) string { return "/v1/plans/" + url.PathEscape(id) }
@@ -205,7 +226,7 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 		Plan: run.Plan, From: shown["source.url"], To: shown["destination.url"], File: file,
 		Deletes: f.deletes(), Moves: f.moves(), Watches: f.watches(), Migrates: f.goal().Name == "migrate",
 		DeletionLimits:  f.deletionLimits(),
-		WaitsForCutover: f.value("buckets.late_settings") == fsm.LateAtCutover,
+		WaitsForCutover: f.value("buckets.late_settings") == fsm.LateAtCutover && !f.isDirectory("destination"),
 		Behind:          leftbehind.Rows(behind, f.lang),
 		Obstacles:       leftbehind.Rows(blocking, f.lang),
 	}
@@ -214,10 +235,11 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 			rows[i].Remedy = f.nameControls(rows[i].Remedy)
 		}
 	}
-	f.explainWarnings(step)
 	if f.lang == chinese {
 		step.Text = translatePlan(&step.Plan)
 	}
+	step.Warnings = append(step.Warnings, planned.ListWarnings...)
+	f.explainWarnings(step)
 	if err := f.warnOfOtherNode(step, planned.Job); err != nil {
 		return err
 	}
@@ -235,12 +257,15 @@ func (f *jobForm) explainWarnings(step *planStep) {
 		step.Warnings[i] = f.explain(text, step.Messages...)
 	}
 	step.DeleteRefused = f.explain(step.DeleteRefused)
+	for i, g := range step.Guards {
+		step.Guards[i].Text, step.Guards[i].Remedy = f.explain(g.Text, g.Message), f.explain(g.Remedy, g.RemedyMessage)
+	}
 }
 
 // warnOfOtherNode adds a warning if the destination is a path, and the job may use another node's
 // directory of that name.
 func (f *jobForm) warnOfOtherNode(step *planStep, job map[string]any) error {
-	if to := display.DecodeField(step.To); !strings.HasPrefix(to, "/") && !strings.HasPrefix(to, "file:") {
+	if !isPath(display.DecodeField(step.To)) {
 		return nil
 	}
 	var p client.Preview
@@ -262,6 +287,9 @@ func (f *jobForm) start() error {
 	if !f.openField(plannedField, &planned) || !maps.Equal(remotes, planned.Remotes) {
 		f.notice = &notice{Bad: true, Text: f.t("The plan was out of date, so the job was not started. Review this new plan.")}
 		return f.plan(false)
+	}
+	if _, err := f.uploadList(); err != nil { // The plan may have been open for longer than its list is kept.
+		return err
 	}
 	var created client.Created
 	if _, err := f.p.call(f.r, f.who, http.MethodPost, "/v1/jobs", map[string]string{client.KeyHeader: planned.Key}, planned.Job, &created); err != nil {

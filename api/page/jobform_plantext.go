@@ -31,7 +31,8 @@ func translatePlan(p *client.Plan) string {
 			heading = line
 		}
 		at := endOfNames(heading, line)
-		lines[i] = cmp.Or(translateLeftover(line, p.Leftovers), line[:at]+translateCells(line[at:], p.Messages))
+		lines[i] = cmp.Or(translateLeftover(line, p.Leftovers), translateGuard(line, p.Guards),
+			line[:at]+translateCells(line[at:], p.Messages))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -42,6 +43,17 @@ func translateLeftover(line string, list []client.Leftover) string {
 		if strings.HasPrefix(line, planGap+e.What) && strings.HasSuffix(line, e.Reason+"; "+e.Remedy) {
 			e = leftbehind.Translate(list[i:i+1], chinese)[0]
 			return planGap + e.What + "：" + e.Reason + "；" + e.Remedy
+		}
+	}
+	return ""
+}
+
+// translateGuard returns "" unless the line is the text or the remedy of a guard.
+func translateGuard(line string, guards []client.Doubt) string {
+	text := strings.TrimLeft(line, " ")
+	for _, g := range guards {
+		if text == g.Text || text == g.Remedy {
+			return strings.TrimSuffix(line, text) + TranslateMessage(chinese, text, g.Message, g.RemedyMessage)
 		}
 	}
 	return ""

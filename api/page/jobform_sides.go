@@ -15,6 +15,8 @@ import (
 const (
 	// noRemote is the option for a directory or URL. It is not a valid name for a remote.
 	noRemote = "-"
+	// listSource is the option for a list of URLs. It is not a valid name for a remote either.
+	listSource = "-list"
 	// remoteForField names the side for which a remote is being added.
 	remoteForField = "remote_for"
 )
@@ -24,7 +26,23 @@ const (
 type sidePicker struct {
 	Name    string // "source" or "destination"
 	Remotes []formOption
-	CanAdd  bool // the visitor may add a remote
+	CanAdd  bool        // the visitor may add a remote
+	List    *listPicker // nil if the side cannot be a list of URLs
+}
+
+func isPath(location string) bool {
+	return strings.HasPrefix(location, "/") || strings.HasPrefix(location, "file:")
+}
+
+// isDirectory reports whether a side is one directory. With buckets.all, it holds buckets instead.
+func (f *jobForm) isDirectory(side string) bool {
+	return isPath(f.value(side+".url")) && !f.hasAllBuckets()
+}
+
+func (f *jobForm) hasAllBuckets() bool {
+	_, rest, isRemote := cutRemote(f.values["source.url"])
+	isWholeServer := isRemote && rest == ""
+	return isWholeServer || f.value("buckets.all") == "true"
 }
 
 var remoteLocation = lazyre.New(`(?s)^([\pL\pN_][\pL\pN_.-]+):(.*)$`)
@@ -42,9 +60,14 @@ func cutRemote(text string) (name, rest string, ok bool) {
 func (f *jobForm) readSides() {
 	for _, side := range []string{"source", "destination"} {
 		name, key := f.input(side+".remote"), side+".url"
-		if name != "" && name != noRemote {
-			f.values[key] = display.EncodeField(name + ":" + strings.TrimPrefix(display.DecodeField(f.values[key]), name+":"))
+		if name == "" || name == noRemote {
+			continue
 		}
+		prefix := name + ":"
+		if name == listSource {
+			prefix = listScheme
+		}
+		f.values[key] = display.EncodeField(prefix + strings.TrimPrefix(display.DecodeField(f.values[key]), prefix))
 	}
 }
 
@@ -94,11 +117,27 @@ func (x *exchange) describeRemote(d client.RemoteDefinition) string {
 	return text
 }
 
+// offerList adds the option of a URL list to the source's field, and removes the list from hidden.
+func (f *jobForm) offerList(field *formField, hidden map[string]string) {
+	side, isList := field.Side, f.hasListSource()
+	if isList {
+		side.Remotes[len(side.Remotes)-1].Chosen = false
+		rest := strings.TrimPrefix(display.DecodeField(field.Value), listScheme)
+		field.Value = ""
+		if rest != "" {
+			field.Value = display.EncodeField(rest)
+		}
+	}
+	side.Remotes = append(side.Remotes, formOption{Value: listSource, Label: f.t("A list of URLs"), Chosen: isList})
+	side.List = f.listPicker(hidden)
+}
+
 var plainName = lazyre.New(`^\w[\w.-]{0,99}$`)
 
 // jobValues returns the form's values and, for a new job, those that its empty fields imply.
 func (f *jobForm) jobValues() map[string]string {
 	values := maps.Clone(f.values)
+	f.nameList(values)
 	if f.id != "" {
 		return values
 	}

@@ -27,6 +27,7 @@ type Config struct {
 	Redeem func(code string) (bearer string, ok bool) // exchanges a sign-in code for its token, once
 	Sealer api.Sealer                                 // uses the cluster key, so a cookie is valid on every node
 	Logger *slog.Logger
+	Lists  URLLists // only the job form needs it
 	// Report renders a signed statement as HTML. Without it or ReportIn, reports cannot be downloaded.
 	Report func(*client.Proof) ([]byte, error)
 	// ReportIn, if set, is called instead of Report with the language "en" or "zh".
@@ -224,6 +225,10 @@ func compress(text []byte) []byte {
 	if len(text) < minGzipSize {
 		return nil
 	}
+	return gzipped(text)
+}
+
+func gzipped(text []byte) []byte {
 	var b bytes.Buffer
 	z := gzip.NewWriter(&b)
 	_, _ = z.Write(text) // writes to a bytes.Buffer cannot fail

@@ -56,8 +56,8 @@ func (p *Page) get(r *http.Request, who *visitor, path string, into any) error {
 
 // call sends a request to the API. An error response is returned as a *client.Problem.
 func (p *Page) call(r *http.Request, who *visitor, method, path string, header map[string]string, body, into any) (http.Header, error) {
-	var text []byte
-	if body != nil {
+	text, isEncoded := body.([]byte)
+	if body != nil && !isEncoded {
 		var err error
 		if text, err = json.Marshal(body); err != nil {
 			return nil, fmt.Errorf("encode API request: %w", err)

@@ -187,8 +187,7 @@ func (p *Page) parseForm(w http.ResponseWriter, r *http.Request, limit int64) bo
 		http.Error(w, "cross-origin form submissions are not allowed", http.StatusForbidden)
 		return false
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, limit)
-	if err := r.ParseForm(); err != nil {
+	if err := readForm(w, r, limit); err != nil {
 		http.Error(w, fmt.Sprintf("the form is invalid or larger than %d KiB; go back and correct it", limit>>10), http.StatusBadRequest)
 		return false
 	}

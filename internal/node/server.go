@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/cluster/rpc"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/node/jobservice"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
@@ -47,7 +48,10 @@ func (n *node) serve(listener net.Listener, access *apiAccess) error {
 		n.replica.Raft.Handle("/v1/", server.PeerHandler())
 		n.replica.Raft.ServeGuests(rpc.Guests{Certificate: n.issuer.Certificate, Handler: server.JoinHandler()})
 	}
-	pages, err := page.New(page.Config{API: server.Handler(), Redeem: server.Redeem, Sealer: n.sealer, Logger: n.logger, ReportIn: records.SignedPage})
+	pages, err := page.New(page.Config{
+		API: server.Handler(), Redeem: server.Redeem, Sealer: n.sealer, Logger: n.logger, ReportIn: records.SignedPage,
+		Lists: job.PastedLists{},
+	})
 	if err != nil {
 		return err
 	}

@@ -45,3 +45,13 @@ func (b *Browser) Type(text string) error {
 func (b *Browser) DownloadTo(dir string) error {
 	return b.call("Browser.setDownloadBehavior", map[string]any{"behavior": "allow", "downloadPath": dir}, nil)
 }
+
+// ChooseFile chooses a file in the file input that a selector matches.
+func (b *Browser) ChooseFile(selector, path string) error {
+	var found struct{ Result struct{ ObjectID string } }
+	script := fmt.Sprintf("document.querySelector(%q)", selector)
+	if err := b.call("Runtime.evaluate", map[string]any{"expression": script}, &found); err != nil {
+		return err
+	}
+	return b.call("DOM.setFileInputFiles", map[string]any{"objectId": found.Result.ObjectID, "files": []string{path}}, nil)
+}

@@ -47,6 +47,10 @@ type Forecast struct {
 	Archived Amount           `json:"archived"` // part of Copy that must be restored from an archive first
 	Why      map[string]int64 `json:"why"`      // counts by reason for copying, filtering or rejecting
 	Sizes    []SizeBucket     `json:"sizes"`    // size histogram of the objects in Copy
+	// Unreadable describes the entries of the job's list that the source does not deliver.
+	Unreadable Unreadable `json:"unreadable,omitzero"`
+	// Guards holds the reasons why the job would fail, prove nothing, or not become safe to switch.
+	Guards []client.Doubt `json:"guards,omitempty"`
 	// Delete describes the destination-only objects that the job would delete.
 	Delete Deletions `json:"delete,omitzero"`
 	Move   Moves     `json:"move,omitzero"`
@@ -135,6 +139,11 @@ func (s *Survey) Forecast(ctx context.Context, opts Options) (*Forecast, error) 
 		return nil, err
 	}
 	f.Concurrency, f.Memory = s.Concurrency, s.Memory
+	if !f.Partial && !s.Unlisted {
+		if f.Guards, err = s.guards(f); err != nil {
+			return nil, err
+		}
+	}
 	if opts.Prices != nil {
 		f.Cost = f.costOf(opts.Prices)
 	}
@@ -196,6 +205,7 @@ func (s *Survey) newForecaster(c capacity) *forecaster {
 type forecaster struct {
 	Forecast
 	work
+	pass          passCounts
 	deleting      work  // counted only if the deletions are within their limits
 	atDestination int64 // number of objects at the destination
 	bucketTrips   int64 // for a parent job, the sum of the fixed round trips of its buckets
@@ -225,6 +235,7 @@ func newForecaster(j *conf.Job, source, destination string, c capacity) *forecas
 // add counts one key.
 func (f *forecaster) add(k transfer.Preview) error {
 	f.StateBytes += (recordCopies + entryCopies*k.Entries) * (recordBytes + int64(len(k.Key))*keyBytesPercent/100)
+	f.pass.visit(k)
 	f.Delete.visit(k)
 	f.Move.visit(k)
 	f.offer(k)
@@ -242,6 +253,10 @@ func (f *forecaster) add(k transfer.Preview) error {
 	f.Objects++
 	f.Bytes += k.Size + k.Existing
 	f.Skip.Bytes += k.Existing
+	if k.Unreadable != nil {
+		f.Unreadable.add(k)
+		return nil
+	}
 	if k.Action == "filter" {
 		f.LeftOut.add(k.Size)
 		f.countReason("filtered: " + k.Reason)

@@ -98,6 +98,7 @@ func (f *forecaster) merge(more *forecaster) {
 			f.CopyReasons[why] = true
 		}
 	}
+	f.pass.Counts = f.pass.Add(more.pass.Counts)
 	f.Delete.merge(&more.Delete)
 	f.Move.merge(&more.Move)
 	f.Omissions.merge(&more.Omissions)

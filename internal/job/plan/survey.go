@@ -66,6 +66,7 @@ type Survey struct {
 	unordered store.Role         // the store whose listing order ended the last walk; "" if none did
 	creates   string             // the destination bucket, if it is missing and the job would create it
 	notes     []*message.Message // see Bucket.Notes
+	ends      *fsm.Ends          // where the opened stores are; nil for a job with buckets.all
 	facts     leftbehind.Facts   // the settings and the survey of the buckets
 
 	// These fields are set only in the survey of one bucket of a job with buckets.all.
@@ -202,11 +203,13 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 		}
 	}()
 	work, err := env.TransferJob(stop.Soft, open, s.Sides, spec, s.Spool)
+	found := open.Preflight(s.Env.Stores)
+	s.ends = found.Ends
 	if err == nil && s.Prepare != nil {
-		err = s.Prepare(stop.Soft, work, open.Preflight(s.Env.Stores))
+		err = s.Prepare(stop.Soft, work, found)
 	}
 	if err == nil && s.Restrict != nil {
-		err = s.Restrict(stop.Soft, work, spec, open.Preflight(s.Env.Stores).Ends)
+		err = s.Restrict(stop.Soft, work, spec, found.Ends)
 	}
 	if err != nil {
 		return stop.WrapError(exitcode.FatalError(err))

@@ -167,7 +167,8 @@ func describeForecast(p *client.Plan, f *plan.Forecast) {
 	p.Delete, p.DeleteRefused, p.FirstDeleted = amount(f.Delete.Amount), f.Delete.Refused, f.Delete.First
 	p.Partial, p.Overwrite, p.Reasons = f.Partial, f.Overwrite, f.Why
 	p.Seconds, p.Requests = f.Seconds, f.Requests.List+f.Requests.Read+f.Requests.Write
-	p.Leftovers = f.Leftovers
+	p.Leftovers, p.Guards = f.Leftovers, f.Guards
+	p.Unreadable, p.FirstUnreadable = f.Unreadable.Objects, f.Unreadable.First
 	p.LeftBehind = slices.Concat(f.LeftBehind, slices.Sorted(maps.Keys(f.Lost)))
 	if f.EmptyDirs > 0 {
 		p.LeftBehind = append(p.LeftBehind, "empty directories")

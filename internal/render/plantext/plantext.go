@@ -211,6 +211,7 @@ func (f *Forecast) Print(p *render.Printer) error {
 	}
 	printBuckets(p, &f.BucketPlan, f.Type, f.AsksToDelete, f.Steps)
 	f.printAmounts(p)
+	printUnreadable(p, &f.Unreadable)
 	printHistories(p, &f.BucketPlan, f.Type)
 	printDeletions(p, &f.Delete, f.AsksToDelete)
 	printMoves(p, &f.Move, &f.Omissions)
@@ -238,7 +239,35 @@ func (f *Forecast) Print(p *render.Printer) error {
 		}
 	}
 	printBucketProblems(p, &f.BucketPlan)
+	f.printGuards(p)
 	return p.Err
+}
+
+// printUnreadable names the entries of a list that the source does not deliver.
+func printUnreadable(p *render.Printer, u *plan.Unreadable) {
+	if u.Objects == 0 {
+		return
+	}
+	p.Line("%s in the list cannot be read:", display.Plural(u.Objects, "object", "objects"))
+	for _, e := range u.First {
+		p.Line("  %s  %s", display.Printable(cmp.Or(e.URL, e.Key)), display.Printable(e.Reason))
+	}
+	if rest := u.Objects - int64(len(u.First)); rest > 0 {
+		p.Line("  … and %s more", humanize.Comma(rest))
+	}
+}
+
+// printGuards prints the reasons why the job would not reach its goal, each with its remedy.
+func (f *Forecast) printGuards(p *render.Printer) {
+	if len(f.Guards) > 0 {
+		p.Line("what would stop the job:")
+	}
+	for _, g := range f.Guards {
+		p.Line("  %s", display.Printable(g.Text))
+		if g.Remedy != "" {
+			p.Line("    %s", display.Printable(g.Remedy))
+		}
+	}
 }
 
 // printAmounts prints the number of objects for each outcome, and the reasons.
@@ -251,7 +280,7 @@ func (f *Forecast) printAmounts(p *render.Printer) {
 		plan.Amount
 	}{
 		{f.Verb(), f.Copy}, {"skipped (already there)", f.Skip}, {"filtered", f.LeftOut}, {"rejected", f.Refused},
-		{"archived", f.Archived}, {"only at the destination", f.Extra},
+		{"unreadable", f.Unreadable.Amount}, {"archived", f.Archived}, {"only at the destination", f.Extra},
 	} {
 		if row.Objects > 0 || row.name == f.Verb() {
 			p.Detail("  %-24s %12s  %s", row.name, humanize.Comma(row.Objects), display.Bytes(row.Bytes))

@@ -62,7 +62,7 @@ func TestAdvancedFitsEveryGoal(t *testing.T) {
 	}
 	typical := map[string]string{
 		"migrate": "migration.check", "copy": "schedule.cron", "sync": "watch.max_lag", "move": "move.accept_loss",
-		"verify": "verify_until", "list": "filter.max_size",
+		"verify": "verify_until", "list": "filter.max_size", "download": "filter.keys_required",
 	}
 	if len(forms) != len(typical) {
 		t.Fatalf("the goals are %q, want %q", slices.Sorted(maps.Keys(forms)), slices.Sorted(maps.Keys(typical)))
@@ -73,7 +73,10 @@ func TestAdvancedFitsEveryGoal(t *testing.T) {
 		if goal == "list" {
 			destination = ""
 		}
-		form.submit("do", "plan", "id", goal, "source.url", source, "destination.url", destination).submit("do", "start")
+		if goal == "download" {
+			source = ""
+		}
+		form.submit("do", "plan", "id", goal, "source.url", source, "destination.url", destination, "list_text", startSite(t)+"/a").submit("do", "start")
 		for _, page := range []*tab{form, b.get("/jobs/" + goal + "/edit")} {
 			fields := page.advancedFields()
 			if len(fields) > maxFields || !slices.Contains(fields, typical[goal]) {

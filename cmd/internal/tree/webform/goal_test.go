@@ -68,7 +68,7 @@ func TestGoalsStateTheirDeletionLimit(t *testing.T) {
 	b := openTab(t, n)
 	b.newJob("migrate").shows(limit)
 	form := b.newJob("sync").shows(limit).submit("source.url", n.Src, "destination.url", n.Dst)
-	form.submit("do", "plan").shows(limit, "allowance: 1000")
+	form.submit("do", "plan").shows(strings.Replace(limit, "a bucket", "the directory", 1), "allowance: 1000")
 	form.submit("do", "plan", "delete.allowance", "").shows("more than 1% of the objects (at most 1,000)")
 	form.untick("delete.mode").submit("do", "plan").shows("Nothing will be deleted.")
 }

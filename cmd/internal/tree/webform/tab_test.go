@@ -26,6 +26,7 @@ type tab struct {
 	t             *testing.T
 	http          *http.Client
 	origin, token string
+	lang          string   // "" means English
 	secrets       []string // texts that no page may contain
 
 	status     int
@@ -66,9 +67,14 @@ var (
 
 func (b *tab) send(method, path string, form url.Values) *tab {
 	b.t.Helper()
-	r, err := http.NewRequestWithContext(b.t.Context(), method, b.origin+path, strings.NewReader(form.Encode()))
+	return b.sendBody(method, path, "application/x-www-form-urlencoded", strings.NewReader(form.Encode()))
+}
+
+func (b *tab) sendBody(method, path, media string, content io.Reader) *tab {
+	b.t.Helper()
+	r, err := http.NewRequestWithContext(b.t.Context(), method, b.origin+path, content)
 	must(b.t, err)
-	r.Header = http.Header{"Accept": {"text/html"}, "Origin": {b.origin}, "Content-Type": {"application/x-www-form-urlencoded"}}
+	r.Header = http.Header{"Accept": {"text/html"}, "Origin": {b.origin}, "Content-Type": {media}, "Accept-Language": {b.lang}}
 	resp, err := b.http.Do(r)
 	must(b.t, err)
 	defer resp.Body.Close()
