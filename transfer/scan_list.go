@@ -371,7 +371,11 @@ func (t *taskRun) previewLine(ctx context.Context, line *keylist.Line) (Preview,
 		v.Action = "list"
 		return v, nil
 	}
-	src, err := t.statSource(ctx, line.Object())
+	env := t.taskEnv
+	if line.Origin != "" { // One URL that always responds with 503 must not hold up a plan for minutes.
+		env = env.with(env.requests.WithThrottleTimeout(-1))
+	}
+	src, err := env.statSource(ctx, line.Object())
 	switch {
 	case store.ClassOf(err) == store.NotFound:
 		v.Reason = "not at the source"

@@ -51,7 +51,7 @@ func (b *tab) retype(old, text string) *tab {
 
 func TestAdvancedFitsEveryGoal(t *testing.T) {
 	const maxFields = 30
-	n := treetest.StartNode(t)
+	n := startNodeWithLists(t)
 	n.Run(0, "ctl", "set", "allow_move=on")
 	b := openTab(t, n)
 	forms := map[string]*tab{"list": b.newJob("yaml").submit("file", "type: list", "do", "form")}

@@ -20,9 +20,21 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/urllist"
 )
 
 const signature = "s1gnatur3"
+
+// startNodeWithLists starts a node that has the provider for URL lists.
+func startNodeWithLists(t *testing.T) *treetest.Node {
+	n := &treetest.Node{Bench: treetest.NewBench(t)}
+	n.App.Stores[store.ListScheme] = urllist.Provider()
+	n.Data = filepath.Join(n.Dir, "data")
+	n.Env["BRIGADE_DATA"] = n.Data
+	n.Start()
+	return n
+}
 
 // startSite returns the URL of a server whose files contain their names. A name that is a number is
 // the status of its response, and the file signed needs the signature.
@@ -71,7 +83,7 @@ func utf16WithBOM(ascii string) string {
 }
 
 func TestListIsPastedOrUploaded(t *testing.T) {
-	n, site := treetest.StartNode(t), startSite(t)
+	n, site := startNodeWithLists(t), startSite(t)
 	b := openTab(t, n, signature)
 	form := b.newJob("download").shows("One URL per line").holds("source.remote", "-list").submit("destination.url", n.Dst)
 
@@ -101,7 +113,7 @@ func TestListIsPastedOrUploaded(t *testing.T) {
 }
 
 func TestEditKeepsOrReplacesTheList(t *testing.T) {
-	n, site := treetest.StartNode(t), startSite(t)
+	n, site := startNodeWithLists(t), startSite(t)
 	b := openTab(t, n)
 	b.newJob("download").submit("do", "plan", "id", "j", "destination.url", n.Dst, "list_text", site+"/a").submit("do", "start")
 	n.Reaches("j", fsm.Succeeded)
@@ -116,7 +128,7 @@ func TestEditKeepsOrReplacesTheList(t *testing.T) {
 }
 
 func TestFormRefusesBadLists(t *testing.T) {
-	n, site := treetest.StartNode(t), startSite(t)
+	n, site := startNodeWithLists(t), startSite(t)
 	c, err := n.Client()
 	must(t, err)
 	operator, err := c.AddToken(t.Context(), client.NewToken{Name: "operator", Role: fsm.Operator})

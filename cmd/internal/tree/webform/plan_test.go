@@ -28,7 +28,7 @@ func (b *tab) inChinese() *tab {
 }
 
 func TestPlanFlagsURLsThatCannotBeRead(t *testing.T) {
-	n, site := treetest.StartNode(t), startSite(t)
+	n, site := startNodeWithLists(t), startSite(t)
 	list, flagged := "", []string{site + "/403?***", "403 Forbidden"}
 	for _, name := range []string{"403?k=" + signature, "a", "401", "404", "410", "500", "503", "b"} {
 		list += site + "/" + name + "\n"
@@ -39,14 +39,12 @@ func TestPlanFlagsURLsThatCannotBeRead(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "urls.txt")
 	write(t, file, list)
 	for _, command := range [][]string{{"plan"}, {"ctl", "add", "--plan"}} {
-		t.Run(command[0], func(t *testing.T) {
-			out, _ := n.Run(0, append(command, "urllist:"+file, n.Dst)...)
-			for _, want := range append(flagged, "6 objects in the list cannot be read") {
-				if !strings.Contains(out, want) || strings.Contains(out, signature) {
-					t.Fatalf("%s printed:\n%s\nwant %q, and no signature", command, out, want)
-				}
+		out, _ := n.Run(0, append(command, "urllist:"+file, n.Dst)...)
+		for _, want := range append(flagged, "6 objects in the list cannot be read") {
+			if !strings.Contains(out, want) || strings.Contains(out, signature) {
+				t.Fatalf("%s printed:\n%s\nwant %q, and no signature", command, out, want)
 			}
-		})
+		}
 	}
 	form := openTab(t, n, signature).newJob("download").submit("destination.url", n.Dst)
 	form.inChinese().submit("do", "plan", "list_text", site+"/403\n").lacks("responded with").lacks("cannot be read")
@@ -56,7 +54,7 @@ func TestPlanFlagsURLsThatCannotBeRead(t *testing.T) {
 }
 
 func TestPlanShowsTheGuardsThatWouldStopTheJob(t *testing.T) {
-	n, site, empty := treetest.StartNode(t), startSite(t), t.TempDir()
+	n, site, empty := startNodeWithLists(t), startSite(t), t.TempDir()
 	b := openTab(t, n)
 	plan := func(b *tab, goal string, pairs ...string) *tab {
 		t.Helper()
@@ -98,7 +96,7 @@ func TestPlanShowsTheGuardsThatWouldStopTheJob(t *testing.T) {
 	n.Reaches("j", fsm.Failed)
 }
 
-func TestMigrationOfADirectoryHasNoWordsForBuckets(t *testing.T) {
+func TestMigrationOfADirectoryHasItsOwnWords(t *testing.T) {
 	n := treetest.StartNode(t)
 	b := openTab(t, n)
 	b.get("/new").shows("or directory")
