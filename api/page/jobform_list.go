@@ -124,10 +124,9 @@ func (f *jobForm) nameList(values map[string]string) {
 		return
 	}
 	values["list"] = f.list.reference
-	if isStored := f.list.reference != "" && f.list.reference == f.base["list"]; isStored {
-		return // Under another name, the stored list would count as removed.
-	}
-	if place, options := f.listLocation(); !strings.Contains(place, "://") {
+	place, options := f.listLocation()
+	keepsName := f.id != "" && place != "" // A job that has run cannot change its source.
+	if !keepsName && !strings.Contains(place, "://") {
 		values["source.url"] = display.EncodeField(listScheme + "/" + cmp.Or(f.list.file, pastedName) + options)
 	}
 }

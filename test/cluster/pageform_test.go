@@ -39,19 +39,19 @@ func TestPageJobForm(t *testing.T) {
 
 	// Typed input survives a reload, except for secrets.
 	u.fill("source.remote", "-list")
-	typed := map[string]string{"id": j.id, "list_text": site.URL + "/pasted"}
+	destination := fmt.Sprintf("s3://%s/?endpoint=%s&region=%s", j.bucket, j.proxy.URL, j.gateway.Region)
+	typed := map[string]string{"id": j.id, "list_text": site.URL + "/pasted", "destination.url": destination}
 	for name, value := range typed {
 		u.fill(name, value)
 	}
 	typed["source.remote"] = "-list"
 	u.fill("destination.secret_key", j.gateway.SecretKey)
+	u.fill("source.url", site.URL+"/list?k="+signature)
 	u.navigate("location.reload()")
 	u.hasValues(typed)
-	u.hasValues(map[string]string{"destination.secret_key": ""})
+	u.hasValues(map[string]string{"destination.secret_key": "", "source.url": ""})
 	u.audit("list-form")
 
-	typed["destination.url"] = fmt.Sprintf("s3://%s/?endpoint=%s&region=%s", j.bucket, j.proxy.URL, j.gateway.Region)
-	u.fill("destination.url", typed["destination.url"])
 	u.fill("destination.access_key", j.gateway.AccessKey)
 	u.fill("destination.secret_key", j.gateway.SecretKey)
 	typed["destination.secret_key"] = "***"

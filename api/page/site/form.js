@@ -10,7 +10,11 @@
   const maxDrafts = 10;
 
   // mayBeSecret errs on the safe side. The next page has the field anyway, in the form that the node chose.
-  const mayBeSecret = (field) => field.type === "password" || /\?\S|:[^\s/]*@|^\s+\S+=/m.test(field.value);
+  const mayBeSecret = (field) => {
+    if (field.type === "password" || /:[^\s/]*@|[?&][^=&\s]*(sig|token|secret|password|header)/i.test(field.value)) return true;
+    const isOfList = field.closest(".side")?.querySelector("[value='-list']:checked");
+    return isOfList && /\?\S|^[ \t]+\S+=/m.test(field.value); // any query, and aria2's options
+  };
 
   // input returns the names and values that the form would post, without typed secrets.
   const input = () => {

@@ -122,7 +122,7 @@ func TestEditKeepsOrReplacesTheList(t *testing.T) {
 	b.get("/jobs/j/edit").holds("list", list).upload("same.txt", site+"/a", "do", "save").shows("Configuration saved.")
 	b.get("/jobs/j/edit").holds("list", list).upload("new.txt", site+"/b", "do", "save", "priority", "high").rejects("priority").
 		submit("do", "save", "priority", "3").shows("Configuration saved.")
-	if got := b.get("/jobs/j/edit").holds("source.url", "/new.txt").fields.Get("list"); got == list {
+	if got := b.get("/jobs/j/edit").holds("source.url", "/pasted-urls.txt").fields.Get("list"); got == list {
 		t.Errorf("list after uploading another = %s, want a new one", got)
 	}
 }
