@@ -222,11 +222,12 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 	}
 	shown, _ := f.holdSecrets(heldField, f.jobValues(), f.isSecret)
 	blocking, behind := leftbehind.Blocking(run.Plan.Leftovers)
+	betweenBuckets := !f.isDirectory("source") && !f.isDirectory("destination")
 	step := &planStep{
 		Plan: run.Plan, From: shown["source.url"], To: shown["destination.url"], File: file,
 		Deletes: f.deletes(), Moves: f.moves(), Watches: f.watches(), Migrates: f.goal().Name == "migrate",
 		DeletionLimits:  f.deletionLimits(),
-		WaitsForCutover: f.value("buckets.late_settings") == fsm.LateAtCutover && !f.isDirectory("destination"),
+		WaitsForCutover: f.value("buckets.late_settings") == fsm.LateAtCutover && betweenBuckets,
 		Behind:          leftbehind.Rows(behind, f.lang),
 		Obstacles:       leftbehind.Rows(blocking, f.lang),
 	}
