@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"fmt"
+	"io/fs"
 	"mime/multipart"
 	"net/http"
 	"net/http/httptest"
@@ -158,4 +159,23 @@ func TestFormRefusesBadLists(t *testing.T) {
 
 	b.expire()
 	form.upload("urls.txt", site+"/signed?k="+signature, "do", "plan", "list_text", site+"/signed?k="+signature).shows("signed out")
+}
+
+func TestStartUploadsTheListAgain(t *testing.T) {
+	n, site := startNodeWithLists(t), startSite(t)
+	plan := openTab(t, n).newJob("download").submit("do", "plan", "id", "j", "destination.url", n.Dst, "list_text", site+"/a")
+	// Nodes delete a list that no job has referred to for an hour.
+	removed := 0
+	must(t, filepath.WalkDir(filepath.Join(n.Data, "spool"), func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		removed++
+		return os.Remove(path)
+	}))
+	if removed == 0 {
+		t.Fatal("the spool is empty after the plan, want the list's segments")
+	}
+	plan.submit("do", "start")
+	n.Reaches("j", fsm.Succeeded)
 }
