@@ -28,6 +28,9 @@ func TestPageJobForm(t *testing.T) {
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		held.RLock()
 		defer held.RUnlock()
+		if r.URL.Path == "/dead" {
+			w.WriteHeader(http.StatusNotFound)
+		}
 		fmt.Fprint(w, r.URL.Path)
 	}))
 	t.Cleanup(site.Close)
@@ -40,7 +43,7 @@ func TestPageJobForm(t *testing.T) {
 	// Typed input survives a reload, except for secrets.
 	u.fill("source.remote", "-list")
 	destination := fmt.Sprintf("s3://%s/?endpoint=%s&region=%s", j.bucket, j.proxy.URL, j.gateway.Region)
-	typed := map[string]string{"id": j.id, "list_text": site.URL + "/pasted", "destination.url": destination}
+	typed := map[string]string{"id": j.id, "list_text": site.URL + "/pasted\n" + site.URL + "/dead", "destination.url": destination}
 	for name, value := range typed {
 		u.fill(name, value)
 	}
@@ -64,6 +67,8 @@ func TestPageJobForm(t *testing.T) {
 	u.sees("#start")
 	u.navigate("location.reload()")
 	u.sees("#start")
+	u.says("Cannot be read: 1")
+	u.audit("list-plan")
 	u.navigate("history.back()")
 	u.hasValues(typed)
 	for _, button := range []string{"#back", "#to-details"} {
