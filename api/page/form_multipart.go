@@ -23,8 +23,11 @@ var errFormTooLarge = errors.New("the form is too large")
 // readForm sets r.PostForm to at most limit bytes of fields. The content of an uploaded file is an
 // ordinary field, and never reaches the disk. A file is cut off one byte after maxListSize.
 func readForm(w http.ResponseWriter, r *http.Request, limit int64) error {
-	body := r.Body
-	r.Body = http.MaxBytesReader(w, body, limit+maxDiscarded)
+	body, total := r.Body, limit
+	if limit > maxListSize { // No smaller form has a file.
+		total += maxDiscarded
+	}
+	r.Body = http.MaxBytesReader(w, body, total)
 	parts, err := r.MultipartReader()
 	if err != nil {
 		r.Body, r.MultipartForm = http.MaxBytesReader(w, body, limit), nil
