@@ -49,20 +49,29 @@ func controls() map[string]control {
 const (
 	// wordPattern matches a word of a command line, but not the punctuation of the sentence after it.
 	wordPattern = `(?:'[^']*'|[\w./:@,+=%*-]*[\w/%*])`
+	idPattern   = `\w(?:[\w.-]*\w)?`
 	jobVerbs    = `(?:pause|continue|retry|run|edit|redo|cutover|errors|report)`
-	// commandPattern matches a command with its arguments, and the verb that introduces it. Only a command
-	// that starts with the program's name has a job's ID.
-	commandPattern = `(?:run |运行 ?)?(?:brigade ctl ` + jobVerbs + ` \w(?:[\w.-]*\w)?|brigade ctl rm(?: \w(?:[\w.-]*\w)?)+|` +
-		`(?:brigade )?(?:ctl (?:` + jobVerbs + `|rm|status|remote (?:list|add|edit)|set \w[\w.]*=` + wordPattern + `)|node rm|node invite list))` +
-		`(?: --(?:set|step) ` + wordPattern + `| --[a-z-]+)*(?:, import --restart)?`
+	otherVerbs  = `(?:rm|status|remote (?:list|add|edit)|set \w[\w.]*=` + wordPattern + `)`
+
+	// Only a command that starts with the program's name is followed by the IDs of jobs.
+	commandWithIDs    = `brigade\sctl\s(?:` + jobVerbs + ` ` + idPattern + `|rm(?: ` + idPattern + `)+)`
+	commandWithoutIDs = `(?:brigade\s)?(?:ctl\s(?:` + jobVerbs + `|` + otherVerbs + `)|node (?:rm|invite list))`
+	flagsPattern      = `(?: --(?:set|step) ` + wordPattern + `| --[a-z-]+)*`
+	imperativePattern = `run |运行 ?`
+	localAlternative  = `(?:, import --restart)?` // It does not apply to a cluster's job.
+
+	// commandPattern matches a command with its arguments, and the verb that introduces it.
+	commandPattern = `(?:` + imperativePattern + `)?(?:` + commandWithIDs + `|` + commandWithoutIDs + `)` +
+		flagsPattern + localAlternative
 	// optionPattern matches a flag that stands for a job key.
 	optionPattern = `--(?:set|verify) ` + wordPattern
 )
 
 var (
-	commandParts = lazyre.New(`^(run |运行 ?)?(?:brigade )?((?:ctl remote|node invite|ctl|node) [a-z]+)(.*?)(?:, import --restart)?$`)
-	optionParts  = lazyre.New(`^--(set|verify) (.*)$`)
-	commandWord  = lazyre.New(`'[^']*'|\S+`)
+	commandParts = lazyre.New(`^(` + imperativePattern + `)?(?:brigade\s)?((?:ctl\sremote|node invite|ctl|node) [a-z]+)(.*?)` +
+		localAlternative + `$`)
+	optionParts = lazyre.New(`^--(set|verify) (.*)$`)
+	commandWord = lazyre.New(`'[^']*'|\S+`)
 )
 
 // mention is a command or a flag in a message.

@@ -3,6 +3,7 @@
 package cluster_test
 
 import (
+	"strings"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -40,9 +41,14 @@ func TestPageActions(t *testing.T) {
 	u.follow(`nav [href="/history"]`)
 	u.says("approve-deletions")
 	u.audit("history")
+	u.follow(`nav [href="/machines"]`, `[href$="/out"]`)
+	u.audit("node-out")
+	var stop string
+	u.read("main code", "e.textContent", &stop)
 	u.checkConsole()
 	u.follow(".who button")
 	u.audit("sign-in")
+	at.stopBy(t, strings.Fields(stop)[1:]...)
 }
 
 func (u *pageUser) approveDeletions(j *job) {
