@@ -92,7 +92,11 @@ func (h *jobHandlers) verb(v verb) func(context.Context, *request) (*response, e
 func (h *jobHandlers) remove(ctx context.Context, in *request) (*response, error) {
 	removed := &client.Removed{ID: in.PathValue("id")}
 	if job, err := h.state.job(removed.ID); err == nil { // A repeated request finds no job.
-		h.state.Read(func(s *fsm.State) { removed.DerivedJobs = s.DerivedJobs(job) })
+		h.state.Read(func(s *fsm.State) {
+			if ids := s.DerivedJobs(job); ids != nil {
+				removed.Remaining = &client.RemainingJobs{IDs: ids}
+			}
+		})
 	}
 	left, err := h.act(ctx, in, removeVerb())
 	if err != nil {

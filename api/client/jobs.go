@@ -404,8 +404,13 @@ type Removed struct {
 	ID string `json:"id"`
 	// Set if incomplete uploads may remain at the destination.
 	Warning string `json:"warning,omitempty"`
-	// The IDs of the jobs that verified or repaired the job. They remain.
-	DerivedJobs []string `json:"derived_jobs,omitempty"`
+	// Set if jobs that verified or repaired the job remain.
+	Remaining *RemainingJobs `json:"remaining,omitempty"`
+}
+
+// RemainingJobs lists the jobs that a removed job leaves behind.
+type RemainingJobs struct {
+	IDs []string `json:"ids"`
 }
 
 // Derivative is a job that verifies or repairs another job.

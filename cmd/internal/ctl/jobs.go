@@ -291,7 +291,9 @@ because they may be waiting for a final pass; remove those by name.`,
 				if err := a.interrupt(ctx, cmd, c, id, yes && !ended, remove); err != nil {
 					return err
 				}
-				done.DerivedJobs = slices.DeleteFunc(done.DerivedJobs, func(id string) bool { return slices.Contains(ids, id) })
+				if left := done.Remaining; left != nil {
+					left.IDs = slices.DeleteFunc(left.IDs, func(id string) bool { return slices.Contains(ids, id) })
+				}
 				return a.printRemoved(cmd, done)
 			})
 		}),
@@ -308,8 +310,8 @@ func (a *app) printRemoved(cmd *cobra.Command, done *client.Removed) error {
 	if done.Warning != "" {
 		fmt.Fprintln(a.Err, a.onNode(display.Printable(done.Warning)))
 	}
-	if len(done.DerivedJobs) > 0 {
-		fmt.Fprintf(a.Err, "the checks and repairs of %s remain, and can be removed too: %s\n", done.ID, strings.Join(done.DerivedJobs, " "))
+	if left := done.Remaining; left != nil && len(left.IDs) > 0 {
+		fmt.Fprintf(a.Err, "the checks and repairs of %s remain, and can be removed too: %s\n", done.ID, strings.Join(left.IDs, " "))
 	}
 	_, err := fmt.Fprintf(a.Out, "%s removed\n", done.ID)
 	return err
