@@ -12,12 +12,12 @@ func normalized(value string) string {
 }
 
 // describeConflict says that someone else has given the named field a new value.
-func (x *exchange) describeConflict(name, value string) string {
+func describeConflict(lang, name, value string) string {
 	switch value {
 	case "":
-		return x.t("Someone else has cleared %s.", name)
+		return translate(lang, "Someone else has cleared %s.", name)
 	case secretMask:
-		return x.t("Someone else has set %s.", name)
+		return translate(lang, "Someone else has set %s.", name)
 	}
-	return x.t("Someone else has changed %s to: %s", name, abbreviate(value))
+	return translate(lang, "Someone else has changed %s to: %s", name, abbreviate(value))
 }

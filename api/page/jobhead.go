@@ -63,15 +63,13 @@ type description struct {
 type jobHead struct {
 	jobRow
 	Spec     description
-	Revision string // of Spec
 	Tab      string // the current tab; empty for the job's status
 	Operates bool
 }
 
 func (p *Page) readHead(r *http.Request, who *visitor, j *client.Job) (jobHead, error) {
 	h := jobHead{jobRow: newRow(j), Operates: who.Operates()}
-	header, err := p.call(r, who, http.MethodGet, jobPath(j.ID)+"/spec", nil, nil, &h.Spec)
-	h.Revision = header.Get("Etag")
+	err := p.get(r, who, jobPath(j.ID)+"/spec", &h.Spec)
 	return h, err
 }
 

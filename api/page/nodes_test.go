@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +26,32 @@ func TestTakingANodeOut(t *testing.T) {
 	}
 	wantVisible(t, b.get("/machines/node-2/out").text, "nas", "10.0.0.2:7461", "brigade node stop", "brigade node leave")
 	wantAbsent(t, s.browser().in(s.token("eve", fsm.Viewer, 0)).get("/machines").text, "/out")
+}
+
+func TestNodePagesWarnOfTheLastNodes(t *testing.T) {
+	const halts, waits = "would halt the cluster", "all jobs will wait"
+	for _, test := range []struct {
+		role, other        string
+		healthy, tolerance int
+		want               []string
+	}{
+		{"voter", client.Alive, 3, 1, nil},
+		{"voter", client.Alive, 2, 0, []string{halts}},
+		{"leader", client.Draining, 2, 0, []string{halts, waits}},
+		{"nonvoter", client.Dead, 2, 0, []string{waits}},
+	} {
+		s := newStand(t)
+		s.respond("/v1/machines", client.Machines{
+			Nodes:  []client.Machine{{ID: "a", State: client.Alive, Role: test.role}, {ID: "b", State: test.other}},
+			Voters: 3, HealthyVoters: test.healthy, FailureTolerance: &test.tolerance,
+		})
+		b := s.browser().in(s.token("bob", fsm.Operator, 0))
+		pages := b.get("/machines/a/out").text + b.get("/machines/a/drain").text
+		got := slices.DeleteFunc([]string{halts, waits}, func(text string) bool { return !strings.Contains(pages, text) })
+		if !slices.Equal(got, test.want) {
+			t.Errorf("the warnings for %+v = %q", test, got)
+		}
+	}
 }
 
 func TestOpenInvitationsCanBeRevoked(t *testing.T) {

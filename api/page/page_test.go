@@ -172,31 +172,48 @@ func TestLimitsInPlace(t *testing.T) {
 	s.addJob("j", map[string]any{"id": "j", "verify": "size", "limits": map[string]any{"bandwidth": "1M"}})
 	s.must(fsm.RaiseLevel{Level: 1}) // requests are limited from that on
 	b := s.browser().in(s.token("ann", fsm.Operator, 0))
-	revision := func() string {
-		found := regexp.MustCompile(`name="revision" value="([^"]*)"`).FindStringSubmatch(b.get("/jobs/j").text)
-		if found == nil {
-			t.Fatal("the page has no form for limits")
+	// open returns the form that a page holds, with the given edits.
+	open := func(page string, edits ...string) url.Values {
+		_, text, _ := strings.Cut(page, `id="limits"`)
+		text, _, _ = strings.Cut(text, "</form>")
+		form := url.Values{}
+		for _, input := range regexp.MustCompile(`name="([^"]*)" value="([^"]*)"`).FindAllStringSubmatch(text, -1) {
+			form.Set(input[1], input[2])
 		}
-		return strings.ReplaceAll(found[1], "&#34;", `"`)
+		for edit := range slices.Chunk(edits, 2) {
+			form.Set(edit[0], edit[1])
+		}
+		return form
 	}
-	form := url.Values{"do": {"limits"}, "revision": {revision()}, "bandwidth": {"2M"}, "requests": {"300"}, "max_failures": {"7"}, "priority": {"0"}}
-	if a := b.post("/jobs/j", form); a.StatusCode != http.StatusOK || !strings.Contains(a.text, "Limits updated.") {
-		t.Fatalf("not changed: %s: %s", a.Status, a.text)
+	wantSpec := func(want string) {
+		t.Helper()
+		if got := string(s.job("j").Spec); got != `{"id":"j",`+want+`,"verify":"size"}` {
+			t.Errorf("the description is %s, want it to have %s", got, want)
+		}
 	}
-	if got, want := string(s.job("j").Spec), `{"id":"j","limits":{"bandwidth":"2M","requests":"300"},"max_failures":7,"verify":"size"}`; got != want {
-		t.Errorf("the description is %s, want %s", got, want)
+	first := b.get("/jobs/j").text
+	wantVisible(t, b.post("/jobs/j", open(first, "bandwidth", "2M", "max_failures", "7", "priority", "0")).text, "Limits updated.")
+	wantSpec(`"limits":{"bandwidth":"2M"},"max_failures":7`)
+
+	// Other users have the page as it was before that.
+	wantVisible(t, b.post("/jobs/j", open(first, "requests", "300")).text, "Limits updated.")
+	wantSpec(`"limits":{"bandwidth":"2M","requests":"300"},"max_failures":7`)
+	conflict := b.post("/jobs/j", open(first, "bandwidth", "3M")).text
+	wantVisible(t, conflict, "Someone else has changed bandwidth to: 2M")
+	wantSpec(`"limits":{"bandwidth":"2M","requests":"300"},"max_failures":7`)
+	b.post("/jobs/j", open(conflict))
+	wantSpec(`"limits":{"bandwidth":"3M","requests":"300"},"max_failures":7`)
+
+	if a := b.post("/jobs/j", open(first, "priority", "1", "instance", "of-a-removed-job")); a.StatusCode == http.StatusOK {
+		t.Errorf("the form of another job with this ID = %s, want an error", a.Status)
 	}
-	form.Set("bandwidth", "1M") // as it was when the form was opened: the next press must not bring that back
-	if a := b.post("/jobs/j", form); a.StatusCode != http.StatusPreconditionFailed || !strings.Contains(a.text, "has changed since") ||
-		!strings.Contains(a.text, `name="bandwidth" value="2M"`) || !strings.Contains(a.text, `name="requests" value="300"`) {
-		t.Errorf("somebody else's change is lost: %s: %s", a.Status, a.text)
+	a := b.post("/jobs/j", open(b.get("/jobs/j").text, "bandwidth", "much"))
+	wantVisible(t, a.text, `"much" is no rate`)
+	if got := open(a.text).Get("bandwidth"); a.StatusCode != http.StatusUnprocessableEntity || got != "much" {
+		t.Errorf("an invalid rate = %s with the input %q, want 422 and the input kept", a.Status, got)
 	}
-	form.Set("revision", revision())
-	form.Set("bandwidth", "much")
-	if a := b.post("/jobs/j", form); a.StatusCode != http.StatusUnprocessableEntity || !strings.Contains(a.text, "&#34;much&#34; is no rate") ||
-		!strings.Contains(a.text, `name="bandwidth" value="much"`) {
-		t.Errorf("a wrong rate is answered with %s: %s", a.Status, a.text)
-	}
+	b.post("/jobs/j", open(a.text, "bandwidth", "", "requests", ""))
+	wantSpec(`"max_failures":7`)
 }
 
 func TestDownloads(t *testing.T) {

@@ -90,9 +90,7 @@ func (x *exchange) show(name, title string, data any) error {
 		Notice: x.notice, Static: !x.live,
 		Main: template.HTML(text), // already escaped by html/template
 	}
-	if x.live {
-		l.Others = x.p.otherNodeURLs(x.w, x.r, x.who)
-	}
+	l.Others = x.p.otherNodeURLs(x.w, x.r, x.who)
 	x.p.sendPage(x.w, x.r, status, l)
 	return nil
 }

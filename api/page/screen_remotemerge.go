@@ -52,7 +52,7 @@ func (r *remoteForm) mergeInput() {
 		case value != was:
 			r.values[name] = value
 			if r.isOutdated() && was != now {
-				r.errs[name] = r.describeConflict(name, now)
+				r.errs[name] = describeConflict(r.lang, name, now)
 			}
 		}
 	}

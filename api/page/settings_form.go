@@ -120,7 +120,7 @@ func (f *settingsForm) markConflicts() {
 	}
 	for name, value := range watched {
 		if now := f.version(name); now != f.input(wasPrefix+name) && now != value {
-			f.mark(name, f.describeConflict(name, f.stored[name].Value))
+			f.mark(name, describeConflict(f.lang, name, f.stored[name].Value))
 			f.hasConflict = true
 		}
 	}

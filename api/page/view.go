@@ -190,9 +190,7 @@ func (p *Page) sendView(w http.ResponseWriter, r *http.Request, status int, who 
 		Lang: lang, Title: translate(lang, v.title(r)), Here: r.URL.Path, Who: who, Notice: note,
 		Main: template.HTML(m.text), // already escaped by html/template
 	}
-	if status != http.StatusPreconditionFailed { // outdated input would undo another user's change
-		l.Draft = draftOf(r.PostForm, nil)
-	}
+	l.Draft = draftOf(r.PostForm, nil)
 	l.Others = p.otherNodeURLs(w, r, who)
 	p.sendPage(w, r, status, l)
 }

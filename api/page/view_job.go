@@ -7,7 +7,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -26,7 +25,7 @@ type jobDetail struct {
 	Map        *keyMap
 	Timeline   *timeline // nil if there is none
 	Lasted     time.Duration
-	Typed      map[string]string // the user's input, if the limits form was rejected
+	LimitsForm limitsForm
 
 	Key    string // the key being looked up, escaped for display
 	Exact  string // the key in base64, if escaping changed it
@@ -69,14 +68,7 @@ func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
 	}
 	d := newDetail(head)
 	d.BucketPage, d.Failures = buckets, readFailures(p, r, who, j)
-	// Keep the user's input if the form was rejected, unless the job has changed in the meantime.
-	// Resubmitting would then undo that change.
-	if r.Method == http.MethodPost && r.PostForm.Get("do") == "limits" && r.PostForm.Get("revision") == d.Revision {
-		d.Typed = map[string]string{}
-		for _, name := range []string{"bandwidth", "requests", "max_failures", "priority"} {
-			d.Typed[name] = r.PostForm.Get(name)
-		}
-	}
+	d.LimitsForm = newLimitsForm(&head.Spec, r.PostForm)
 	var rates client.JobRates
 	if err := p.get(r, who, jobPath(j.ID)+"/rates", &rates); err == nil { // the chart is optional
 		d.Curve = drawRates(&rates)
@@ -219,43 +211,4 @@ func changeJob(p *Page, r *http.Request, who *visitor) (*notice, error) {
 		return changeLimits(p, r, who, path+"/spec")
 	}
 	return nil, &client.Problem{Title: "unknown form", Status: http.StatusBadRequest}
-}
-
-// changeLimits updates a job's limits, provided that its configuration has not changed since the
-// form was rendered.
-func changeLimits(p *Page, r *http.Request, who *visitor, path string) (*notice, error) {
-	spec := map[string]any{}
-	if err := p.get(r, who, path, &spec); err != nil {
-		return nil, err
-	}
-	limits, _ := spec["limits"].(map[string]any)
-	if limits == nil {
-		limits = map[string]any{}
-	}
-	for _, name := range []string{"bandwidth", "requests"} {
-		if limits[name] = strings.TrimSpace(r.PostForm.Get(name)); limits[name] == "" {
-			delete(limits, name)
-		}
-	}
-	if spec["limits"] = limits; len(limits) == 0 {
-		delete(spec, "limits")
-	}
-	for _, name := range []string{"max_failures", "priority"} {
-		text := strings.TrimSpace(r.PostForm.Get(name))
-		n, err := strconv.ParseInt(text, 10, 64)
-		switch {
-		case text == "" || text == "0":
-			delete(spec, name)
-		case err != nil:
-			spec[name] = text // let the API report the error
-		default:
-			spec[name] = n
-		}
-	}
-	var done client.Edited
-	_, err := p.call(r, who, http.MethodPut, path, map[string]string{"If-Match": r.PostForm.Get("revision")}, spec, &done)
-	if err == nil && len(done.Changed) == 0 {
-		return &notice{Text: "same"}, nil
-	}
-	return &notice{Text: "limits"}, err
 }

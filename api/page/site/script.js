@@ -40,10 +40,58 @@
   localise(document);
   if (!live) return;
 
-  // Prevent a double click from submitting a form twice.
+  let lost = 0, said = ""; // the number of requests in a row that have failed, and the text in the notice
+  let unreachable = false; // the latest request got no response at all
+  const say = (text, bad) => {
+    if (said === text) return;
+    said = text;
+    notice.replaceChildren();
+    if (!text) return;
+    const p = document.createElement("p");
+    p.className = "notice" + (bad ? " bad" : " held");
+    p.innerText = text; // keeps the line breaks
+    notice.append(p);
+  };
+
+  // addLink appends a link to the notice. With keepPage, it opens another tab.
+  const addLink = (href, text, keepPage) => {
+    const a = document.createElement("a");
+    a.href = href;
+    if (keepPage) a.target = "_blank";
+    a.textContent = text;
+    notice.firstChild.append(" ", a);
+  };
+
+  const responds = (node) => fetch(node + "/healthz", {
+    mode: "no-cors", cache: "no-store", credentials: "omit", signal: AbortSignal.timeout(4000),
+  }).then(() => true, () => false);
+
+  // hasInput reports whether leaving the page may lose something. Another node accepts none of its forms.
+  const hasInput = () => Boolean(live.querySelector("static" in live.dataset ? "form, textarea" : ".begun"));
+
+  // elsewhere switches to the first other node that responds, or links to it if the page has input.
+  const elsewhere = async () => {
+    for (const node of others) {
+      if (!await responds(node)) continue;
+      const url = node + location.pathname + location.search;
+      if (!hasInput()) location.assign(url);
+      else if (said && !notice.querySelector("a")) addLink(url, body.dataset.elsewhere, true);
+      return;
+    }
+  };
+  const sayLost = () => say(hasInput() ? body.dataset.lostInput : body.dataset.lost);
+
+  // A double click must not submit a form twice, and the browser's error page must not replace its input.
   document.addEventListener("submit", (e) => {
+    if (e.target.method !== "post") return;
+    if (unreachable) {
+      e.preventDefault();
+      if (!said) sayLost();
+      notice.scrollIntoView();
+      return;
+    }
     if (e.target.dataset.sent) e.preventDefault();
-    if (e.target.method === "post") e.target.dataset.sent = "yes";
+    e.target.dataset.sent = "yes";
   });
   addEventListener("pageshow", () => document.querySelectorAll("[data-sent]").forEach((f) => delete f.dataset.sent));
 
@@ -58,10 +106,10 @@
   document.addEventListener("click", (e) => closeMenus(e.target));
   document.addEventListener("keydown", (e) => e.key === "Escape" && closeMenus(null));
 
-  // Put unsaved input back into its form, unless the form now shows a newer revision.
+  // Put unsaved input back into its form, unless the node has merged it with the stored values.
   const draft = new URLSearchParams(live.dataset.draft);
   for (const field of live.querySelectorAll("form[method=post] :is(input:not([type=hidden]), select)")) {
-    if (!draft.has(field.name) || (field.form.elements.revision?.value ?? null) !== draft.get("revision")) continue;
+    if (!draft.has(field.name) || field.form.elements["was:" + field.name]) continue;
     field.value = draft.get(field.name);
     field.form.classList.add("begun");
   }
@@ -69,7 +117,19 @@
   // Reloading the page with a new token must not submit its form and show the secret again.
   if (document.getElementById("secret")) history.replaceState(null, "", here);
 
-  if ("static" in live.dataset) return;
+  // A static page is not refreshed, so it checks separately whether its node is still there.
+  const checkNode = async () => {
+    if (!document.hidden) unreachable = !await responds("");
+    lost = unreachable ? lost + 1 : 0;
+    if (!lost) say("");
+    if (lost > 1) sayLost();
+    if (lost > 2) await elsewhere();
+    setTimeout(checkNode, 3000);
+  };
+  if ("static" in live.dataset) {
+    setTimeout(checkNode, 3000);
+    return;
+  }
 
   // An action is complete by the time it is confirmed. The page shows what follows from it, so the
   // confirmation goes before it can contradict that. On the overview it may be a warning, and stays.
@@ -118,17 +178,7 @@
     }
   };
 
-  let tag = "", timer = 0, due = 0, lost = 0, asking = false, outdated = false, eventIndex = "", eventAt = 0, stream = null, said = "";
-  const say = (text, bad) => {
-    if (said === text) return;
-    said = text;
-    notice.replaceChildren();
-    if (!text) return;
-    const p = document.createElement("p");
-    p.className = "notice" + (bad ? " bad" : " held");
-    p.innerText = text; // keeps the line breaks
-    notice.append(p);
-  };
+  let tag = "", timer = 0, due = 0, asking = false, outdated = false, eventIndex = "", eventAt = 0, stream = null;
 
   // lookIn schedules a refresh within ms milliseconds. It never postpones an earlier refresh, because
   // frequent events would then prevent any refresh.
@@ -143,22 +193,7 @@
     clearTimeout(timer);
     stream?.close();
     say(body.dataset.ended, true);
-    const a = document.createElement("a");
-    a.href = here;
-    if (live.querySelector(".begun")) a.target = "_blank"; // keep the input on this page
-    a.textContent = body.dataset.sign;
-    notice.firstChild.append(" ", a);
-  };
-
-  // elsewhere switches to the first other node that responds. It is called after repeated failures.
-  const elsewhere = async () => {
-    for (const at of others) {
-      try {
-        await fetch(at + "/healthz", { mode: "no-cors", cache: "no-store", credentials: "omit", signal: AbortSignal.timeout(4000) });
-        location.assign(at + location.pathname + location.search);
-        return;
-      } catch { /* try the next node */ }
-    }
+    addLink(here, body.dataset.sign, hasInput());
   };
 
   const look = async () => {
@@ -173,7 +208,9 @@
     try {
       const answer = await fetch(location.pathname + location.search, {
         headers: { "Brigade-Part": "live", Accept: "text/html", ...event, ...(tag && { "If-None-Match": tag }) }, cache: "no-store", signal: AbortSignal.timeout(20000),
-      });
+      }).catch(() => null);
+      unreachable = !answer;
+      if (unreachable) throw new Error("no response");
       if (answer.status === 401) return ended();
       if (answer.status === 404 || answer.status === 403) return location.reload(); // the full page shows the error
       if (answer.headers.has("Brigade-State-Unavailable")) unavailable = (await answer.text()).trim();
@@ -197,7 +234,8 @@
       lost++;
       // The content would show a halted cluster as working. It is only hidden, to keep unsaved input.
       if (unavailable) live.hidden = true;
-      if (unavailable || lost > 1) say(unavailable || body.dataset.lost);
+      if (unavailable) say(unavailable);
+      else if (lost > 1) sayLost();
       if (lost > 2 && !unavailable) await elsewhere();
     } finally {
       asking = false;
