@@ -3,7 +3,7 @@ package page
 import "strings"
 
 // wasPrefix begins the name of the hidden field that holds the stored value for which a field was
-// shown. It tells the user's edits from those that someone else has saved since.
+// shown. It distinguishes the user's edits from those that someone else has saved since.
 const wasPrefix = "was:"
 
 // normalized returns a stored value as exchange.input would return it from a field.

@@ -55,7 +55,7 @@ func newLimitsForm(spec *description, posted url.Values) limitsForm {
 	return f
 }
 
-// changeLimits saves only the limits that the user has edited, so that it undoes nobody else's change.
+// changeLimits saves only the limits that the user has edited, so that other users' changes stay.
 func changeLimits(p *Page, r *http.Request, who *visitor, path string) (*notice, error) {
 	path += "?instance=" + url.QueryEscape(r.PostForm.Get("instance"))
 	var text json.RawMessage

@@ -28,7 +28,7 @@ func (PastedLists) Upload(
 	if err != nil {
 		return "", nil, err
 	}
-	defer loaded.text.Close()
+	defer func() { _ = loaded.text.Close() }() // The text is only read.
 	if loaded.sum.Lines == 0 {
 		return "", nil, errors.New("the list is empty")
 	}
