@@ -65,7 +65,8 @@ func checkCutoverStep(job *fsm.Job, s client.CutoverStep) error {
 	case s.Step == client.StepStopped && c.Gated():
 		return jobStateProblem("job %q is being switched through a gate; repeat the command that began that, or abort the cutover", job.ID)
 	case s.Step == client.StepSwitched && c.Stage == "":
-		return jobStateProblem("the cutover of job %q has not begun; stop writes to the source and take the step stopped first", job.ID)
+		return jobStateProblem("the cutover of job %q is not under way, and may have been aborted; "+
+			"keep applications on the source until a new cutover says that it is safe to switch", job.ID)
 	case s.Step == client.StepSwitched && c.Ready == 0:
 		return stateProblemWith(message.New("api.not_safe", "it is not safe to switch yet: the cutover of job %q is still %s", job.ID, c.Stage))
 	case s.Step != client.StepAbort && s.Strict && c.Stage != "" && !c.Strict:

@@ -18,13 +18,14 @@ func TestCutoverStepsThroughFollower(t *testing.T) {
 		want      string
 	}{
 		{"j", "stopped", false, "does not follow changes"},
-		{"w", "switched", false, "has not begun"},
+		{"w", "switched", false, "is not under way"},
 		{"w", "stopped", false, "stage draining."},
 		{"w", "stopped", false, "stage draining."},
 		{"w", "stopped", true, "is not strict"},
 		{"w", "drained", false, "unknown step"},
 		{"w", "switched", false, "not safe to switch"},
 		{"w", "abort", false, "stage ."},
+		{"w", "switched", false, "may have been aborted"},
 	} {
 		j, err := follower.client.Cutover(t.Context(), test.job, client.CutoverStep{Step: test.step, Strict: test.strict})
 		got := "stage " + j.Watch.Stage() + "."

@@ -73,7 +73,7 @@ func TestCutoverAsksAndResumes(t *testing.T) {
 	b := newWatchBench(t)
 	b.cutover(exitcode.Usage, "without a terminal")
 	b.cutover(exitcode.Usage, "requires --step abort", "--yes")
-	b.cutover(exitcode.Fatal, "has not begun", "--step", "switched")
+	b.cutover(exitcode.Fatal, "is not under way", "--step", "switched")
 	b.App.Terminals.In, b.App.Terminals.Err = true, true
 	b.cutover(exitcode.Fatal, "Have all writes") // The input ends without an answer.
 	b.wantStage("")
