@@ -9,6 +9,7 @@ import (
 const (
 	protectedReason = "it has changed at the destination since the cutover"
 	switchedReason  = "it may have been changed at the destination since the cutover"
+	writtenReason   = "Brigade or an application has written to it since the cutover, so its attributes are left as they are"
 )
 
 // protectsFile reports whether a name must not be relinked. The pass's own copies are recent too, but
@@ -39,7 +40,7 @@ func (t *Task) protectsDir(key string, from, to *os.File) (bool, error) {
 	if err != nil {
 		return true, err
 	}
-	reason := protectedReason
+	reason := writtenReason
 	switch {
 	case t.Protects(t.to.DirChanged(have)):
 	case t.Switched(key) && t.rightsDiffer(t.to, from, to, want, have):

@@ -4,8 +4,10 @@ package finish
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,6 +83,11 @@ func TestProtectsDir(t *testing.T) {
 		got, err := task.protectsDir("d/", source, c.to)
 		if lost := task.losses.sorted(); err != nil || got != c.protected || (len(lost) > 0) != c.lost {
 			t.Errorf("%s: protectsDir() = %t, %v with the losses %v, want %t and a loss: %t", name, got, err, lost, c.protected, c.lost)
+		}
+		// The pass's own copies change a directory too.
+		lost := fmt.Sprint(task.losses.sorted())
+		if want := c.lost && c.ctime.Equal(recent); strings.Contains(lost, "Brigade or an application") != want {
+			t.Errorf("%s: protectsDir() reports %s; want it to name Brigade as a possible writer: %t", name, lost, want)
 		}
 	}
 }
