@@ -61,6 +61,8 @@ type Event struct {
 	Request string `json:"request,omitempty"`
 	Verb    string `json:"verb"`
 	Target  string `json:"target,omitempty"`
+	// Reason is that of a command that pauses or cancels a job. Only applyRecorded sets it.
+	Reason string `json:"reason,omitempty" level:"7"`
 }
 
 // Token returns the token with the given ID, or nil if there is none.
@@ -153,13 +155,27 @@ func (s *State) applyRecorded(c Recorded) error {
 		}
 	}
 	s.lastEvent++
-	c.Event.Number = s.lastEvent
+	c.Event.Number, c.Event.Reason = s.lastEvent, s.recordedReason(c.Command)
 	// Existing elements are never overwritten, so snapshots can share the slice.
 	s.history = append(s.history, c.Event)
 	if over := len(s.history) - MaxHistory; over > 0 {
 		s.history = s.history[over:]
 	}
 	return nil
+}
+
+// recordedReason returns Event.Reason for a command.
+func (s *State) recordedReason(c Command) string {
+	if s.level < journalLevel {
+		return ""
+	}
+	switch c := c.(type) {
+	case PauseJob:
+		return truncate(c.Reason)
+	case CancelJob:
+		return truncate(c.Reason)
+	}
+	return ""
 }
 
 func (s *State) inHistory(e *Event) bool {

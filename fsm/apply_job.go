@@ -166,10 +166,10 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	// Results from two generations prove nothing, and must not decide what is deleted. A pass with
 	// failures deletes nothing anyway, and is replaced once they have been retried.
 	if old.passOutdated() && old.waitsOnly(s.level) {
-		return s.replacePass(old, c.At)
+		return s.replacePass(old, old.outdatedReason(), c.At)
 	}
 	if old.needsRelisting() {
-		return s.relist(old, c.At)
+		return s.relist(old, replacedForRetry, c.At)
 	}
 	if s.retryPostponed(old) {
 		return nil

@@ -29,7 +29,8 @@ const (
 	MilestonePassStarted   MilestoneKind = "pass_started"
 	MilestonePassSucceeded MilestoneKind = "pass_succeeded"
 	MilestonePassFailed    MilestoneKind = "pass_failed"
-	MilestonePassEnded     MilestoneKind = "pass_ended" // below level 7, with a result that is no longer known
+	MilestonePassRepeated  MilestoneKind = "pass_repeated" // the next pass has replaced it at once
+	MilestonePassEnded     MilestoneKind = "pass_ended"    // below level 7, with a result that is no longer known
 	MilestonePausedItself  MilestoneKind = "paused_itself"
 	MilestoneWindowClosed  MilestoneKind = "window_closed"
 	MilestoneAlert         MilestoneKind = "alert"
@@ -41,7 +42,7 @@ const (
 type Milestone struct {
 	Kind   MilestoneKind `json:"kind,omitempty" level:"7"`
 	At     int64         `json:"at,omitempty" level:"7"`
-	Reason string        `json:"reason,omitempty" level:"7"` // of a failure or a pause
+	Reason string        `json:"reason,omitempty" level:"7"` // of a failure, a repetition or a pause
 	Alerts []string      `json:"alerts,omitempty" level:"7"` // see OpenAlert.Kinds
 	Pass   uint64        `json:"pass,omitempty" level:"7"`   // 0 if the number is unknown
 
@@ -49,6 +50,8 @@ type Milestone struct {
 	Lasted int64 `json:"lasted,omitempty" level:"7"` // nanoseconds since the pass started
 	Copied int64 `json:"copied,omitempty" level:"7"`
 	Bytes  int64 `json:"bytes,omitempty" level:"7"`
+	// DeadLinks is set only for a pass that has succeeded or failed.
+	DeadLinks int64 `json:"dead_links,omitempty" level:"7"`
 	// Final is set if the job was not going to run again unless a user asked for it.
 	Final bool `json:"final,omitempty" level:"7"`
 }
@@ -112,9 +115,11 @@ func (j *Job) passEnd() Milestone {
 	m.Pass, m.Final = j.Pass, j.HasEnded()
 	switch {
 	case result.State != Failed:
-		m.Kind = MilestonePassSucceeded
+		m.Kind, m.DeadLinks = MilestonePassSucceeded, j.Counts.DeadLinks
+	case result.Class == replacedClass:
+		m.Kind, m.Reason, m.Final = MilestonePassRepeated, result.Reason, false
 	case result.Class == "": // Otherwise the failure is that of the next pass, which could not begin.
-		m.Kind = MilestonePassFailed
+		m.Kind, m.DeadLinks = MilestonePassFailed, j.Counts.DeadLinks
 		m.Reason, _, _ = strings.Cut(result.Reason, ", to be retried at ")
 	}
 	return m

@@ -79,7 +79,7 @@ func (j *Job) misledBy(t *Task, source bool) bool {
 func (s *State) restartMisled(old *Job, at int64) error {
 	unseen := clone(old)
 	unseen.Unseen = true
-	if err := s.relist(unseen, at); err != nil {
+	if err := s.relist(unseen, replacedForOrder, at); err != nil {
 		s.putJob(old)
 		return err
 	}

@@ -46,7 +46,7 @@ func (s *State) recoverLostSegments(old *Job, at int64) (bool, error) {
 		s.retryLostSegments(old)
 		return true, nil
 	case old.Relisted < maxRelists:
-		return true, s.relist(old, at)
+		return true, s.relist(old, replacedForLostKeys, at)
 	}
 	return false, nil
 }
@@ -66,8 +66,8 @@ func (s *State) retryLostSegments(old *Job) {
 }
 
 // relist replaces a pass whose listings cannot be used.
-func (s *State) relist(old *Job, at int64) error {
-	if err := s.replacePass(old, at); err != nil {
+func (s *State) relist(old *Job, reason string, at int64) error {
+	if err := s.replacePass(old, reason, at); err != nil {
 		return err
 	}
 	job := clone(s.jobs[old.ID])
@@ -76,12 +76,32 @@ func (s *State) relist(old *Job, at int64) error {
 	return nil
 }
 
+// replacedClass is the Class of a job between the two steps of replacePass. Only the journal sees it.
+const replacedClass = "replaced"
+
+// The reasons for replacing a pass, which the journal stores.
+const (
+	replacedForEdit      = "the job was edited"
+	replacedForDirectory = "the job's directory has changed"
+	replacedForLostKeys  = "some of its key lists were lost"
+	replacedForOrder     = "a listing was out of order"
+	replacedForRetry     = "some of its failed objects are no longer at the source"
+)
+
+// outdatedReason returns why passOutdated is true.
+func (j *Job) outdatedReason() string {
+	if j.Revision >= j.Generation {
+		return replacedForEdit
+	}
+	return replacedForDirectory
+}
+
 // replacePass fails the current pass and starts the next one in the same step, so that the job never
 // appears to have finished. The new pass keeps the old one's stop_after usage and recorded
 // directories.
-func (s *State) replacePass(old *Job, at int64) error {
+func (s *State) replacePass(old *Job, reason string, at int64) error {
 	ended := clone(old)
-	ended.State, ended.Finished = Failed, at
+	ended.State, ended.Reason, ended.Class, ended.Finished = Failed, reason, replacedClass, at
 	s.putJob(ended)
 	err := s.startPass(ended, StartPass{
 		Job: old.ID, Nonce: old.Nonce, Pass: old.Pass + 1, At: at, Clock: at + old.PassClock - old.Started,

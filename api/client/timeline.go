@@ -23,13 +23,15 @@ type TimelineEvent struct {
 	// Actor is the name of the token that requested the action. It requires the role operator.
 	Actor  string   `json:"actor,omitempty"`
 	Node   string   `json:"node,omitempty"`   // The node's name, or its short ID if it has none.
-	Reason string   `json:"reason,omitempty"` // Why the job has paused itself, or why its pass failed.
+	Reason string   `json:"reason,omitempty"` // Why the job was paused or canceled, or why its pass failed or is repeated.
 	Alerts []string `json:"alerts,omitempty"` // The kinds of the notifications, such as job-failed.
 
 	Pass    uint64  `json:"pass,omitempty"`    // The number of the pass; absent if it is no longer known.
 	Seconds float64 `json:"seconds,omitempty"` // The duration of a pass that has ended, including its pauses.
 	Copied  int64   `json:"copied,omitempty"`  // The number of objects that the pass copied.
 	Bytes   int64   `json:"bytes,omitempty"`   // The size of those objects.
+	// DeadLinks is the number of dead links that the pass found in a URL list.
+	DeadLinks int64 `json:"dead_links,omitempty"`
 }
 
 // The kinds of timeline events that a user causes.
@@ -53,7 +55,8 @@ const (
 	TimelinePassStarted   = "pass_started"
 	TimelinePassSucceeded = "pass_succeeded"
 	TimelinePassFailed    = "pass_failed"
-	TimelinePassEnded     = "pass_ended" // The result of the pass is no longer known.
+	TimelinePassRepeated  = "pass_repeated" // The next pass has replaced it at once, for example after an edit.
+	TimelinePassEnded     = "pass_ended"    // The result of the pass is no longer known.
 	TimelinePausedItself  = "paused_itself"
 	TimelineWindowClosed  = "window_closed"
 	TimelineAlert         = "alert"

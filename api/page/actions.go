@@ -39,7 +39,9 @@ func jobActions() map[string]jobAction {
 		},
 		"restart": {
 			verb: "redo", title: "Restart this job from scratch?", button: "Restart from scratch", done: "Job restarted from scratch.",
-			effect: "This clears the job's totals, report and failure list, and lists the whole source again.", danger: true,
+			effect: "This clears the job's passes, report and failure list, and lists the whole source again. " +
+				"The totals of the whole job are kept, and so are the copies.",
+			danger: true,
 		},
 		"cancel": {
 			verb: "cancel", title: "Cancel this job?", button: "Cancel the job", done: "Job canceled.", danger: true,

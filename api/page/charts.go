@@ -34,6 +34,8 @@ func outcomes(j *client.Job) (parts bar) {
 		switch {
 		case o.Kind == tally.Filtered && j.Objects.Conflicts > 0: // The API does not count them apart.
 			part.Word = "kept as a conflict, or filtered"
+		case o.Kind == tally.Vanished && o.Objects == j.Objects.DeadLinks:
+			part.Word = "dead links"
 		case o.Kind == tally.Matching, o.Kind == tally.Listed:
 			part.Name = string(tally.Skipped)
 		case o.Kind.IsFailure():

@@ -208,6 +208,12 @@ func failedGuidance(j *client.Job) guidance {
 	default:
 		s.Sentence = say("The pass failed, so its work is incomplete.")
 	}
+	if o := j.Objects; o.Failed > 0 && o.DeadLinks > 0 {
+		s.Sentence = counted(o.DeadLinks,
+			"The pass is incomplete, because %[2]s entries of the list were not copied, including %[1]s dead link.",
+			"The pass is incomplete, because %[2]s entries of the list were not copied, including %[1]s dead links.")
+		s.Sentence.args = append(s.Sentence.args, formatCount(o.Failed+o.DeadLinks))
+	}
 	return s
 }
 

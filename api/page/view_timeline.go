@@ -30,6 +30,17 @@ type timelineRow struct {
 // Lasted returns the duration of the pass that the event ends.
 func (r timelineRow) Lasted() time.Duration { return time.Duration(r.Seconds * float64(time.Second)) }
 
+// QuotesUser reports whether a user has typed the event's reason, which must then stay as it is.
+func (r timelineRow) QuotesUser() bool {
+	return r.Kind == client.TimelinePaused || r.Kind == client.TimelineCanceled
+}
+
+// HasRestart reports whether the job is known to have been restarted from scratch. t may be nil.
+func (t *timeline) HasRestart() bool {
+	isRestart := func(r timelineRow) bool { return r.Kind == client.TimelineRestarted }
+	return t != nil && slices.ContainsFunc(slices.Concat(t.Recent, t.Earlier), isRestart)
+}
+
 // readTimeline returns nil if a job has no timeline of its own, or if the leader runs a release that
 // serves none.
 func readTimeline(p *Page, r *http.Request, who *visitor, j *client.Job) *timeline {
@@ -96,6 +107,8 @@ func describeEvent(e client.TimelineEvent) (title phrase, tone string) {
 		return say("Pass %d succeeded", e.Pass), jobstatus.ToneIdle
 	case client.TimelinePassFailed:
 		return say("Pass %d failed", e.Pass), jobstatus.ToneFailed
+	case client.TimelinePassRepeated:
+		return say("Pass %d is repeated", e.Pass), jobstatus.ToneIdle
 	case client.TimelinePassEnded:
 		if e.Pass == 0 {
 			return say("A pass ended"), jobstatus.ToneIdle

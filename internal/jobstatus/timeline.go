@@ -3,6 +3,7 @@ package jobstatus
 import (
 	"encoding/hex"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -101,12 +102,24 @@ func actionEvents(job *fsm.Job, history []fsm.Event) (events []client.TimelineEv
 	for _, e := range history {
 		if kind, ok := jobActions[e.Verb]; ok && e.Target == job.ID {
 			event := eventAt(e.At, kind)
-			event.Actor = e.Actor
+			event.Actor, event.Reason = e.Actor, typedReason(e)
 			events = append(events, event)
 		}
 	}
 	keepOrder(events)
 	return events
+}
+
+// typedReason returns the reason for an action, or "" if it is a default of the API, the web UI or ctl.
+// Those only repeat who has acted, which viewers may not see.
+func typedReason(e fsm.Event) string {
+	action, actor, _ := strings.Cut(e.Reason, " by ")
+	namesAction := action == "paused" || action == "canceled"
+	namesActor := actor == e.Actor || actor == "an operator" || strings.HasPrefix(actor, "an operator, to be ")
+	if namesAction && namesActor {
+		return ""
+	}
+	return e.Reason
 }
 
 // milestoneEvents returns the events of a job's journal.
@@ -115,6 +128,7 @@ func milestoneEvents(journal fsm.Journal) (events []client.TimelineEvent) {
 		event := eventAt(m.At, string(m.Kind))
 		event.Pass, event.Reason, event.Alerts = m.Pass, fsm.DisplayReason(m.Reason), m.Alerts
 		event.Seconds, event.Copied, event.Bytes = time.Duration(m.Lasted).Seconds(), m.Copied, m.Bytes
+		event.DeadLinks = m.DeadLinks
 		events = append(events, event)
 	}
 	keepOrder(events)

@@ -29,7 +29,10 @@ func VerifiedKeysText(n int64) string {
 // groupText names the subject of a group, with its objects and buckets.
 func groupText(g *leftbehind.Group) string {
 	line := g.What
-	if g.Count > 0 {
+	switch {
+	case g.Count > 0 && g.CountsDirectories():
+		line += " (" + display.Plural(g.Count, "directory", "directories") + ")"
+	case g.Count > 0:
 		line += " of " + display.Plural(g.Count, "object", "objects")
 	}
 	if len(g.Buckets) > 0 {

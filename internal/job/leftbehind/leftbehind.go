@@ -341,6 +341,9 @@ type Group struct {
 	Details              []string // the details of the named buckets, each after the bucket's name
 }
 
+// CountsDirectories reports whether g.Count is a number of directories instead of objects.
+func (g Group) CountsDirectories() bool { return strings.HasPrefix(g.Code, "object.directory_") }
+
 // Unchecked splits a list into the names of what was not checked, and the other entries.
 func Unchecked(list []client.Leftover) (names []string, known []client.Leftover) {
 	for _, e := range list {
