@@ -190,10 +190,10 @@ func newCtlRedo(a *app, f *clientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "redo [job] JOB...",
 		Short: "Restart jobs from scratch",
-		Long: `Restart jobs from scratch, discarding their passes, counters and failure lists.
-Objects that were already copied to the destination are skipped, and later
-reports still carry the records of those copies. Unfinished multipart uploads
-are aborted.
+		Long: `Restart jobs from scratch, discarding their passes and failure lists, but not
+their lifetime totals. Objects that were already copied to the destination are
+skipped, and later reports still carry the records of those copies. Unfinished
+multipart uploads are aborted.
 
 If a job is running, you are asked first. A script must pass --yes.
 
