@@ -33,8 +33,8 @@ func TestTimelineShowsTheReasonsThatUsersGive(t *testing.T) {
 	const typed = "<b>disk swap</b>, then ctl redo"
 	s := newStory(t)
 	s.submit("j")
-	// Only the last of these was typed. A default would also show a viewer who has acted.
-	for _, reason := range []string{"", "paused by ann", "paused by an operator, to be restarted", typed} {
+	// Only the last two were typed. A default would also show a viewer who has acted.
+	for _, reason := range []string{"", "paused by ann", "paused by an operator, to be restarted", "paused by mistake", typed} {
 		s.check(s.ann.Pause(t.Context(), "j", reason))
 		s.resume("j")
 	}
@@ -42,13 +42,17 @@ func TestTimelineShowsTheReasonsThatUsersGive(t *testing.T) {
 		Event:   fsm.Event{Actor: "ann", Role: fsm.Admin, Verb: "cancel", Target: "j"},
 		Command: fsm.CancelJob{Job: "j", Nonce: s.job("j").Nonce, Reason: "wrong bucket"},
 	})
+	s.then(fsm.Recorded{
+		Event:   fsm.Event{Actor: "ann", Role: fsm.Admin, Verb: "cancel", Target: "j"},
+		Command: fsm.CancelJob{Job: "j", Nonce: s.job("j").Nonce, Reason: "canceled by ann"},
+	})
 	var got []string
 	for _, e := range s.timeline().Events {
 		if e.Reason != "" {
 			got = append(got, e.Reason)
 		}
 	}
-	if want := []string{typed, "wrong bucket"}; !slices.Equal(got, want) {
+	if want := []string{"paused by mistake", typed, "wrong bucket"}; !slices.Equal(got, want) {
 		t.Errorf("Timeline() has the reasons %q, want %q", got, want)
 	}
 	wantVisible(t, s.shown(fsm.Viewer, english), "Job paused "+typed, "Job canceled wrong bucket")

@@ -3,11 +3,11 @@ package jobstatus
 import (
 	"encoding/hex"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // Limits on the length of a timeline. The limit for nodes keeps a restart of a large cluster from
@@ -102,24 +102,16 @@ func actionEvents(job *fsm.Job, history []fsm.Event) (events []client.TimelineEv
 	for _, e := range history {
 		if kind, ok := jobActions[e.Verb]; ok && e.Target == job.ID {
 			event := eventAt(e.At, kind)
-			event.Actor, event.Reason = e.Actor, typedReason(e)
+			event.Actor = e.Actor
+			// A default only repeats who has acted, which viewers may not see.
+			if !reasoncode.IsDefaultOfAction(e.Reason, e.Actor) {
+				event.Reason = e.Reason
+			}
 			events = append(events, event)
 		}
 	}
 	keepOrder(events)
 	return events
-}
-
-// typedReason returns the reason for an action, or "" if it is a default of the API, the web UI or ctl.
-// Those only repeat who has acted, which viewers may not see.
-func typedReason(e fsm.Event) string {
-	action, actor, _ := strings.Cut(e.Reason, " by ")
-	namesAction := action == "paused" || action == "canceled"
-	namesActor := actor == e.Actor || actor == "an operator" || strings.HasPrefix(actor, "an operator, to be ")
-	if namesAction && namesActor {
-		return ""
-	}
-	return e.Reason
 }
 
 // milestoneEvents returns the events of a job's journal.

@@ -161,6 +161,14 @@ var rejectedProperty = pattern(`\s(tag|website redirect)( ".*")?: (rejected by t
 // has sent, and that the destination did not store.
 func IsRejectedProperty(line string) bool { return rejectedProperty(line) }
 
+var byOperator = pattern(`^(paused|canceled) by an operator(, to be \w+)?$`)
+
+// IsDefaultOfAction reports whether the reason for actor's pause or cancellation of a job was not typed,
+// but supplied by the API, the web UI or ctl.
+func IsDefaultOfAction(text, actor string) bool {
+	return byOperator(text) || text == "paused by "+actor || text == "canceled by "+actor
+}
+
 // IsNotAtSource reports whether an object was left out because the source does not have it.
 func IsNotAtSource(text string) bool { return text == "not at the source" }
 
