@@ -9,9 +9,12 @@ import (
 	"net"
 	"net/netip"
 	"net/textproto"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // probeTimeout is the part of a delivery's time that is kept for probing a port that does not greet.
@@ -19,6 +22,13 @@ const probeTimeout = 2 * time.Second
 
 // checkAddress is the advice if no mail server responds.
 const checkAddress = "check mail.host and mail.port"
+
+// checkSecurity is the advice if the port may expect another kind of encryption.
+const checkSecurity = "check mail.port and mail.security"
+
+// smtpReply matches the start of any reply (RFC 5321, section 4.2). A server may answer a client that
+// speaks first with an error instead of its greeting.
+var smtpReply = lazyre.New(`^[2-5]\d\d[ -]`)
 
 // connectError is a failure to start an SMTP session, in words that name its cause.
 type connectError struct {
@@ -67,18 +77,34 @@ func (m *Mailer) explainGreeting(ctx context.Context, err error) error {
 	switch {
 	case silent:
 		return &connectError{err.Error(), checkAddress, err}
+	case closed && m.Security == SecurityTLS: // Some servers drop a client that speaks first.
+		return &connectError{m.address() + " closed the connection without a greeting", checkSecurity, err}
 	case closed:
 		return &connectError{m.address() + " closed the connection without a greeting", checkAddress, err}
 	case isWebServer(err):
 		return m.webServerError(err)
-	case isPlaintext && strings.HasPrefix(string(header.RecordHeader[:]), "220"):
+	case isPlaintext && smtpReply.MatchString(string(header.RecordHeader[:])):
 		return &connectError{"the port does not expect TLS at once", "check mail.port, or set mail.security=starttls", err}
 	case isPlaintext, errors.As(err, new(textproto.ProtocolError)):
 		return &connectError{"the server at " + m.address() + " is not an SMTP server", checkAddress, err}
 	case strings.Contains(err.Error(), "does not support STARTTLS"): // The library has no error value for it.
-		return &connectError{"the port does not offer STARTTLS", "check mail.port and mail.security", err}
+		return &connectError{"the port does not offer STARTTLS", checkSecurity, err}
 	}
 	return err
+}
+
+// explainNoMechanism names the reason why none of the offered mechanisms can be used.
+func (m *Mailer) explainNoMechanism(s *smtpSession, offered []string) error {
+	canEncrypt, _ := s.client.Extension("STARTTLS") // Many servers offer AUTH only afterward.
+	revealsPassword := slices.Contains(offered, "PLAIN") || slices.Contains(offered, "LOGIN")
+	encryptionHelps := canEncrypt || revealsPassword
+	switch {
+	case m.Security == SecurityNone && encryptionHelps:
+		return errUnencrypted
+	case len(offered) == 0:
+		return errNoLogin
+	}
+	return errNoMechanism
 }
 
 // probe recognizes the servers that wait for the client to speak first: those that expect TLS, and

@@ -229,15 +229,23 @@ func (m *Mailer) classify(to string, err error) *DeliveryError {
 	var response *textproto.Error
 	var unknown x509.UnknownAuthorityError
 	var hostname x509.HostnameError
-	var expired x509.CertificateInvalidError
+	var invalid x509.CertificateInvalidError
 	var connect *connectError
 	switch {
 	case errors.As(err, &connect):
-		e.Setup, e.Hint = true, m.serverHint(connect.advice)
-	case errors.As(err, &unknown), errors.As(err, &hostname), errors.As(err, &expired):
+		e.Setup, e.Hint = true, connect.advice
+	case errors.As(err, &invalid) && invalid.Reason == x509.Expired: // It may also be not yet valid.
 		e.Temporary, e.Setup = false, true
-		e.Hint = m.serverHint("set mail.ca_file to the CA certificate for " + m.Host + ", or set mail.host to the name in the server's certificate")
+		e.Hint = "renew the mail server's certificate, or correct the node's clock"
+	case errors.As(err, &unknown), errors.As(err, &hostname), errors.As(err, &invalid):
+		e.Temporary, e.Setup = false, true
+		e.Hint = "set mail.ca_file to the CA certificate for " + m.Host +
+			", or set mail.host to the name in the server's certificate"
 	case errors.Is(err, errStalled):
+	case errors.Is(err, errUnencrypted):
+		e.Temporary, e.Setup, e.Hint = false, true, "set mail.security to starttls or tls"
+	case errors.Is(err, errNoLogin):
+		e.Temporary, e.Setup, e.Hint = false, true, "check mail.port, or clear mail.user if the server needs no login"
 	case errors.Is(err, errNoMechanism), errors.As(err, new(*loginError)):
 		e.Temporary, e.Setup, e.Hint = isTemporary(err), true, m.loginHint()+", and that mail.security matches the server"
 	case errors.As(err, &sent):
@@ -255,18 +263,9 @@ func (m *Mailer) classify(to string, err error) *DeliveryError {
 			e.Hint = m.loginHint()
 		}
 	case errors.As(err, new(textproto.ProtocolError)), errors.As(err, new(*net.OpError)), errors.Is(err, io.EOF):
-		e.Hint = m.serverHint(checkAddress)
+		e.Hint = checkAddress
 	}
 	return e
-}
-
-// serverHint completes the advice to change a setting that selects the server. Such a change would send
-// the password to another server, so it requires the password again.
-func (m *Mailer) serverHint(advice string) string {
-	if m.OAuth == nil && m.Password != "" {
-		return advice + "; such a change requires mail.password again"
-	}
-	return advice
 }
 
 // loginHint returns the advice for a rejected login.

@@ -107,7 +107,6 @@ func TestMailFaults(t *testing.T) {
 		"cut after the message": {"cut@test.local", nil, true, ""},
 		"wrong password":        {"ops@test.local", func(m *Mailer) { m.Password = "wrong-" + m.Password }, false, "mail.password"},
 		"untrusted certificate": {"ops@test.local", func(m *Mailer) { m.Roots = x509.NewCertPool() }, false, "mail.ca_file"},
-		"login needs repeating": {"ops@test.local", func(m *Mailer) { m.Roots = x509.NewCertPool() }, false, "requires mail.password again"},
 		"another name":          {"ops@test.local", func(m *Mailer) { m.Host = "127.0.0.1" }, false, "mail.host"},
 		"nobody there":          {"ops@test.local", func(m *Mailer) { m.Port = 1 }, true, "nothing is listening"},
 		"password in clear":     {"ops@test.local", func(m *Mailer) { m.Security, m.Port = SecurityNone, s.StartTLS }, false, "mail.security"},

@@ -24,6 +24,8 @@ var (
 	errNoGreeting  = errors.New("the mail server did not respond")
 	errStalled     = errors.New("the mail server stopped responding")
 	errNoMechanism = errors.New("the mail server offers no usable AUTH mechanism")
+	errUnencrypted = &rewordedError{"Brigade does not send passwords unencrypted", errNoMechanism}
+	errNoLogin     = &rewordedError{"the mail server offers no login", errNoMechanism}
 )
 
 // smtpSession is a connection to a mail server that has been greeted and, if required, encrypted.
@@ -192,7 +194,7 @@ func (m *Mailer) login(s *smtpSession, mechanisms []string) error {
 	offered := strings.Fields(strings.ToUpper(list))
 	i := slices.IndexFunc(mechanisms, func(name string) bool { return slices.Contains(offered, name) })
 	if i < 0 {
-		return errNoMechanism
+		return m.explainNoMechanism(s, offered)
 	}
 	auth, err := m.authFor(s, mechanisms[i])
 	if err == nil {

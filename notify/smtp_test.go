@@ -2,6 +2,7 @@ package notify
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -23,6 +24,7 @@ type oddServer struct {
 	// greeting, and "." the end of the message. An empty reply is silence.
 	replies map[string]string
 	useTLS  bool
+	expired bool // the certificate has expired
 
 	mu       sync.Mutex
 	commands []string
@@ -38,6 +40,9 @@ func (s *oddServer) start(t *testing.T) *Mailer {
 	if s.useTLS {
 		certified := httptest.NewTLSServer(nil)
 		certified.Close()
+		if s.expired {
+			certified.TLS.Certificates[0] = expiredCertificate(t, certified.TLS.Certificates[0])
+		}
 		l = tls.NewListener(l, &tls.Config{Certificates: certified.TLS.Certificates, MinVersion: tls.VersionTLS12})
 		m.Security, m.Roots = SecurityTLS, x509.NewCertPool()
 		m.Roots.AddCert(certified.Certificate())
@@ -188,4 +193,51 @@ func TestSilentOrWrongServerIsNamed(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAdviceFitsTheCause(t *testing.T) {
+	t.Parallel()
+	msg := render(t, "en", example(NodeDead, 1))
+	offering := func(extension string) *oddServer {
+		return &oddServer{replies: map[string]string{"EHLO": "250-test.local\r\n250 " + extension + "\r\n"}}
+	}
+	greeting := func(line string) *oddServer { return &oddServer{replies: map[string]string{"": line + "\r\n"}} }
+	encrypted := offering("8BITMIME")
+	encrypted.useTLS = true
+	const unencrypted = "Brigade does not send passwords unencrypted; set mail.security to starttls or tls"
+	for name, test := range map[string]struct {
+		server   *oddServer
+		security Security
+		ending   string
+	}{
+		"client talks too soon": {greeting("421 test.local You talk too soon"), SecurityTLS, "or set mail.security=starttls"},
+		"several lines":         {greeting("554-test.local\r\n554 no"), SecurityTLS, "or set mail.security=starttls"},
+		"TLS to IMAP":           {greeting("* OK ready"), SecurityTLS, "not an SMTP server; check mail.host and mail.port"},
+		"PLAIN":                 {offering("AUTH PLAIN"), SecurityNone, unencrypted},
+		"LOGIN":                 {offering("AUTH LOGIN"), SecurityNone, unencrypted},
+		"AUTH after STARTTLS":   {offering("STARTTLS"), SecurityNone, unencrypted},
+		"no AUTH":               {encrypted, SecurityTLS, "check mail.port, or clear mail.user if the server needs no login"},
+		"wrong password":        {offering("AUTH CRAM-MD5 PLAIN"), SecurityNone, "and that mail.security matches the server"},
+		"expired":               {&oddServer{useTLS: true, expired: true}, SecurityTLS, "or correct the node's clock"},
+	} {
+		m := test.server.start(t)
+		m.Security, m.User, m.Password = test.security, "ann", "hunter2"
+		err := m.Send(t.Context(), msg, "ops@test.local")
+		failure, ok := errors.AsType[*DeliveryError](err)
+		if !ok || !failure.Setup || !strings.HasSuffix(err.Error(), test.ending) {
+			t.Errorf("%s: Send() = %v, want an error in the settings that ends with %q", name, err, test.ending)
+		}
+	}
+}
+
+// expiredCertificate returns a copy of a self-signed certificate that is no longer valid.
+func expiredCertificate(t *testing.T, valid tls.Certificate) tls.Certificate {
+	t.Helper()
+	template := *valid.Leaf
+	template.NotAfter = time.Now().Add(-time.Hour)
+	der, err := x509.CreateCertificate(rand.Reader, &template, &template, template.PublicKey, valid.PrivateKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: valid.PrivateKey}
 }
