@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -15,6 +16,25 @@ import (
 func rejectHeaderReference(conf.Secret) (string, error) {
 	return "", errors.New("refers to an environment variable or a file, which nodes do not read; " +
 		"submit the job with ctl add, or write header.secret:NAME=VALUE")
+}
+
+// isSameList reports whether two sources are the same URL list, apart from the options that determine
+// which credentials are sent where. A job often learns only from a denied request that it needs those.
+func isSameList(a, b string) bool {
+	list := withoutCredentialOptions(a)
+	return list != "" && list == withoutCredentialOptions(b)
+}
+
+// withoutCredentialOptions returns "" if source is not a URL list.
+func withoutCredentialOptions(source string) string {
+	at, err := store.Parse(source)
+	if err != nil || at.Scheme != store.ListScheme {
+		return ""
+	}
+	maps.DeleteFunc(at.Options, func(name string, _ []string) bool {
+		return name == "auth_host" || strings.HasPrefix(name, store.SecretHeaderOption)
+	})
+	return at.String()
 }
 
 // restoreHeaders replaces the masked values of the secret headers in given with those in stored, by the

@@ -76,7 +76,10 @@ func (svc *Service) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chan
 		if !job.EditableWhileRunning(f, &spec) {
 			c.Rest = append(c.Rest, f)
 		}
-		if conf.IsIdentity(f) || bound && job.IsListKey(f) {
+		keepsPlace := f == "source.url" && isSameList(before.Source.URL, spec.Source.URL)
+		changesPlace := conf.IsIdentity(f) && !keepsPlace
+		changesList := bound && job.IsListKey(f)
+		if changesPlace || changesList {
 			c.Places = append(c.Places, f)
 		}
 	}
