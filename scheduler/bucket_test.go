@@ -32,7 +32,7 @@ func (r *rig) bucketNode(name string, work func(context.Context, *fsm.Job) error
 		}
 		b := fsm.Bucket{Stage: fsm.StageReady, Pass: j.Pass + 1, Revision: j.Revision, Created: true}
 		if j.BucketClosing() {
-			b.Stage, b.Index = fsm.StageClosed, j.Bucket.Index
+			b.Stage, b.Index, b.Pass = fsm.StageClosed, j.Bucket.Index, j.Pass
 		}
 		_, err := commit(ctx, b)
 		return err
@@ -119,4 +119,24 @@ func TestBucketSetupSurvivesTheLossOfItsNodeOrLeader(t *testing.T) {
 			r.awaitState(fsm.Succeeded)
 		})
 	}
+}
+
+func TestDeniedSetupIsTheCauseOfTheWait(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		defer r.bucketNode("m", func(_ context.Context, j *fsm.Job) error {
+			if j.Pass > 0 && !j.BucketClosing() {
+				return errBucketDenied
+			}
+			return nil
+		}).end(t)
+		r.must(fsm.SubmitJob{
+			ID: "a", Nonce: nonceOf("a"), Kind: fsm.TypeCopy, Spec: []byte(`{"version":1,"buckets":{"create":true}}`),
+			Limits: fsm.JobLimits{Schedule: fsm.Schedule{Every: int64(time.Minute)}},
+		})
+		rested := r.awaitParent(func(j *fsm.Job) bool { return j.Pass == 1 && j.Rests() && j.NextAt != 0 })
+		after(time.Until(time.Unix(0, rested.NextAt)) + stuckGracePeriod/2)
+		if h := r.wantHealth("a", fsm.ConditionOK, fsm.CauseCannotOpen); h.Cause.Class != string(store.Auth) {
+			t.Errorf("the cause is %+v, want the class auth", h.Cause)
+		}
+	}, func(cfg *LeaderConfig) { cfg.Node = "m" })
 }

@@ -309,8 +309,9 @@ func (hm *healthMonitor) idleCause(state *fsm.State, job *fsm.Job) fsm.Cause {
 }
 
 // hasNodeForSetup reports whether the results of readyNodes show a node that can try to set up a bucket.
+// Once every node has failed, their error is the cause.
 func hasNodeForSetup(ready int, code fsm.CauseCode) bool {
-	return ready > 0 || code == fsm.CausePreflight || code == fsm.CauseCannotOpen
+	return ready > 0 || code == fsm.CausePreflight
 }
 
 // runningRoots returns the IDs of the jobs that count toward the limit on concurrent jobs.

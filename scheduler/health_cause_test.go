@@ -16,7 +16,7 @@ func TestRuleForFileCalls(t *testing.T) {
 }
 
 func TestRuleForBucketSetup(t *testing.T) {
-	for code, want := range map[fsm.CauseCode]bool{"preflight": true, "cannot_open": true, "no_nodes": false, "outage": false} {
+	for code, want := range map[fsm.CauseCode]bool{"preflight": true, "cannot_open": false, "no_nodes": false, "outage": false} {
 		if got := hasNodeForSetup(0, code); got != want {
 			t.Errorf("hasNodeForSetup(0, %q) = %v, want %v", code, got, want)
 		}

@@ -98,7 +98,7 @@ func problemsOf(j *client.Job) (all []problem) {
 	}
 	all = append(all, verdictProblems(j)...)
 	all = append(all, obstacleProblems(j)...)
-	if h := j.Health; h.Sick() && h.Cause != nil && !hasOwnProblem(j, h.Cause.Code) {
+	if h := j.Health; hasHealthProblem(j) {
 		all = append(all, problem{
 			Title: say("The job is not getting its work done"), Cause: h.Cause.Text, Advice: h.Cause.Remedy,
 			Message: h.Cause.Message, AdviceMessage: h.Cause.RemedyMessage,
@@ -158,6 +158,14 @@ func adviceOf(r *client.Remedy) *message.Message {
 		}
 	}
 	return advice
+}
+
+// hasHealthProblem reports whether the cause in a job's health is shown as a problem.
+func hasHealthProblem(j *client.Job) bool {
+	if h := j.Health; h.Sick() && h.Cause != nil {
+		return !hasOwnProblem(j, h.Cause.Code)
+	}
+	return jobstatus.CannotOpen(j) // Waiting does not help.
 }
 
 // hasOwnProblem reports whether the job's page shows a cause in more detail than its health has.
@@ -272,7 +280,10 @@ type slowdown struct {
 // WaitsFor returns what a healthy job waits for, unless its page shows that elsewhere.
 func (r jobRow) WaitsFor() string {
 	h := r.Health
-	if h == nil || h.Cause == nil || h.Sick() || hasOwnProblem(r.Job, h.Cause.Code) || h.Cause.Code == fsm.CauseWindow {
+	switch {
+	case h == nil, h.Cause == nil, h.Sick():
+		return ""
+	case hasHealthProblem(r.Job), hasOwnProblem(r.Job, h.Cause.Code), h.Cause.Code == fsm.CauseWindow:
 		return ""
 	}
 	return h.Cause.Text

@@ -134,12 +134,16 @@ func syncingGuidance(w *client.Watch, caughtUp bool) guidance {
 	return guidance{Sentence: say("Changes may be missing until a full pass succeeds.")}
 }
 
+var cannotOpenSentence = say("No node can open the job's source or destination.")
+
 func delaySentence(j *client.Job) phrase {
 	switch {
 	case len(j.Outages) > 0:
 		return say("The job is waiting for a store that does not respond.")
 	case len(j.Failing) > 0:
 		return say("The job is running, but its recent objects have failed.")
+	case jobstatus.CannotOpen(j):
+		return cannotOpenSentence
 	case j.Class == client.PlacementClass:
 		return say("No node can run this job at the moment.")
 	}
@@ -161,6 +165,10 @@ func attentionGuidance(j *client.Job) guidance {
 		if j.Watch != nil && j.Watch.Held > 0 {
 			g.Next = "deletions"
 		}
+	case jobstatus.CannotOpen(j):
+		g.Sentence = cannotOpenSentence
+	case condition == fsm.ConditionOverdue && j.State != fsm.Running && !j.Watching():
+		g.Sentence = say("The job's next pass cannot begin.")
 	case condition == fsm.ConditionOverdue:
 		g.Sentence = say("The job's next success is overdue.")
 	}

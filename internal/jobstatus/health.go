@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // causeWords holds the description and the remedy of each cause.
@@ -88,6 +89,11 @@ func NewCause(c fsm.Cause) *client.Cause {
 		remedy = message.New("cause.failed.remedy_dead_links",
 			"ctl errors lists the dead links, and ctl retry requests them again")
 	}
+	isDenied := c.Code == fsm.CauseCannotOpen && c.Class == string(store.Auth)
+	if isDenied {
+		remedy = message.New("cause.denied.remedy",
+			"correct the credentials in the remote or the job, or grant the missing permission")
+	}
 	d := &client.Cause{
 		Code: c.Code, Remedy: remedy.String(), RemedyMessage: remedy,
 		Side: c.Side, Endpoint: c.Endpoint, Class: c.Class, Buckets: c.Buckets, Jobs: c.Jobs,
@@ -107,6 +113,10 @@ func NewCause(c fsm.Cause) *client.Cause {
 		text = message.New("cause.source_no_response", "requests to the source hang or fail")
 	case c.Code == fsm.CauseNoResponse && c.Side == "destination":
 		text = message.New("cause.destination_no_response", "requests to the destination hang or fail")
+	case isDenied && c.Side == "source":
+		text = message.New("cause.source_denied", "the source has denied access")
+	case isDenied && c.Side == "destination":
+		text = message.New("cause.destination_denied", "the destination has denied access")
 	case detail == "":
 	case c.Code == fsm.CausePlacement, c.Code == fsm.CauseNodeDown: // The detail names the nodes.
 		text, detail, nodes = message.Stored(detail), "", nil
@@ -135,6 +145,20 @@ func NewCause(c fsm.Cause) *client.Cause {
 	}
 	d.Text, d.Message = text.Text, text
 	return d
+}
+
+// CannotOpen reports whether a job has work, but every node has failed to open its stores.
+func CannotOpen(j *client.Job) bool { return waitCode(j) == fsm.CauseCannotOpen }
+
+// passIsHeldUp reports whether a resting job has a pass that is due, and has yet to begin.
+func passIsHeldUp(j *client.Job) bool { return waitCode(j) != "" && waitCode(j) != fsm.CauseWindow }
+
+// waitCode returns the code of the cause in a job's health, or "" if there is none.
+func waitCode(j *client.Job) fsm.CauseCode {
+	if j.Health == nil || j.Health.Cause == nil {
+		return ""
+	}
+	return j.Health.Cause.Code
 }
 
 // NewHealth returns the API document for a job's health, or nil for a child job, which has none.

@@ -106,6 +106,8 @@ func storedStatus(j *client.Job) Status {
 		return s.with(fault)
 	}
 	switch {
+	case s.Health == OK && CannotOpen(j):
+		return s.with(Delayed)
 	case !awaitsCutover(j), !HasCaughtUp(j, s):
 		return s
 	case migration.ObstaclesOf(j) != nil, j.Remedy != nil:
@@ -196,7 +198,7 @@ func HasCaughtUp(j *client.Job, s Status) bool {
 	case InSync, Ready, Finished:
 		return true
 	case Waiting:
-		return rests(j)
+		return rests(j) && !passIsHeldUp(j)
 	case Syncing:
 		return !needsFullPass(j)
 	}

@@ -70,7 +70,7 @@ func toneOf(j *client.Job, s Status) string {
 		return ToneFailed
 	case s.Health != OK:
 		return ToneHeld
-	case s.Phase == Waiting && rests(j): // The last pass has proven its result.
+	case s.Phase == Waiting && HasCaughtUp(j, s): // The last pass has proven its result.
 		return ToneDone
 	}
 	switch s.Phase {

@@ -38,7 +38,11 @@ func WaitText(j *client.Job) string {
 func HealthRows(j *client.Job) (rows [][2]string) {
 	h := j.Health
 	if text := WaitText(j); text != "" {
-		return [][2]string{{"waiting", text}}
+		rows = [][2]string{{"waiting", text}}
+		if h.Cause.Code == fsm.CauseCannotOpen { // Waiting does not help.
+			rows = append(rows, [2]string{"remedy", display.Printable(h.Cause.Remedy)})
+		}
+		return rows
 	}
 	if !h.Sick() {
 		return nil

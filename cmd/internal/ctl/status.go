@@ -458,7 +458,8 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 		row("state", "%s", render.JobStateText(j))
 	}
 	for _, line := range render.HealthRows(j) {
-		if !terminal || line[0] != "health" { // The cause includes it.
+		repeatsCause := line[0] == "health" || line[1] == display.Printable(summary.Cause)
+		if !terminal || !repeatsCause {
 			row(line[0], "%s", line[1])
 		}
 	}
