@@ -30,7 +30,7 @@ func jobFormScreens() []screen {
 	form := func(pattern string) screen {
 		return screen{
 			pattern: pattern, role: fsm.Operator, maxForm: maxJobForm, get: showJobForm, post: postJobForm,
-			secret: isJobSecret, scrub: maskCustomerKeys,
+			secret: isJobSecret, scrub: maskDraft,
 		}
 	}
 	return []screen{form("/new"), form("/jobs/{id}/edit"), {pattern: "/plans/{id}", role: fsm.Operator, get: showPlanProgress}}
@@ -38,13 +38,16 @@ func jobFormScreens() []screen {
 
 // isJobSecret reports whether a field of the job form may have secrets that its name does not suggest.
 func isJobSecret(field string) bool {
-	ofList := []string{listTextField, listFileField, listFileField + fileNameSuffix, heldListField}
+	ofList := []string{listTextField, listFileField, listFileField + fileNameSuffix, heldListField, heldHeadersField}
 	return isRemoteSecret(field) || field == plannedField || slices.Contains(ofList, field)
 }
 
-// maskCustomerKeys masks the SSE-C keys in the draft of an expired session. If they were dropped like
-// other secrets, the job would be valid without them, and would write unencrypted copies.
-func maskCustomerKeys(draft url.Values) {
+// maskDraft masks a list's headers and the SSE-C keys in the draft of an expired session. If the keys were
+// dropped like other secrets, the job would be valid without them, and would write unencrypted copies.
+func maskDraft(draft url.Values) {
+	if masked, headers := maskHeaders(draft.Get("source.url")); len(headers) > 0 {
+		draft.Set("source.url", masked)
+	}
 	for _, key := range []string{"source.sse_c_key", "destination.sse_c_key"} {
 		if strings.TrimSpace(draft.Get(key)) != "" {
 			draft.Set(key, secretMask)
@@ -95,6 +98,7 @@ func loadJobForm(x *exchange) (*jobForm, error) {
 	}
 	x.restoreSecrets(heldField, f.values)
 	f.readSides()
+	f.restoreHeaders()
 	f.readList()
 	return f, nil
 }
@@ -192,9 +196,16 @@ func (f *jobForm) check() (*client.Converted, error) {
 	return c, err
 }
 
+// masked returns a copy of values with the secrets masked.
+func (f *jobForm) masked(values map[string]string) map[string]string {
+	values, _ = f.holdHeaders(values)
+	values, _ = f.holdSecrets(heldField, values, f.isSecret)
+	return values
+}
+
 // maskedFile returns the job file, with its secrets masked.
 func (f *jobForm) maskedFile() (string, error) {
-	shown, _ := f.holdSecrets(heldField, f.jobValues(), f.isSecret)
+	shown := f.masked(f.jobValues())
 	c, err := f.convert(client.Draft{Fields: shown})
 	return c.File, err
 }
@@ -214,12 +225,13 @@ func (f *jobForm) readFile() error {
 		f.values[k.Key] = c.Fields[k.Key]
 	}
 	f.restoreSecrets(heldField, f.values)
+	f.restoreHeaders()
 	return nil
 }
 
 // isSecret reports whether a field holds a secret, or a URL with a password in it.
 func (f *jobForm) isSecret(name string) bool {
-	if name == "source.url" && f.hasListSource() && f.p.cfg.Lists.HasSecrets(f.value(name)) {
+	if name == "source.url" && f.hasListSource() && f.p.cfg.Lists.HasSecrets(withoutHeaders(f.value(name))) {
 		return true
 	}
 	return maskURLs(f.values[name]) != f.values[name] ||
@@ -261,8 +273,9 @@ func (f *jobForm) reject(problem *client.Problem) error {
 
 // hidden returns all of the form's fields, with secrets masked.
 func (f *jobForm) hidden() map[string]string {
-	fields, held := f.holdSecrets(heldField, f.values, f.isSecret)
-	fields[heldField], fields[baseField] = held, f.encodedBase()
+	values, heldHeaders := f.holdHeaders(f.values)
+	fields, held := f.holdSecrets(heldField, values, f.isSecret)
+	fields[heldField], fields[heldHeadersField], fields[baseField] = held, heldHeaders, f.encodedBase()
 	fields["instance"], fields[draftField] = f.instance, cmp.Or(f.form.Get(draftField), rand.Text())
 	if f.form != nil {
 		fields[postedField] = "true"

@@ -188,7 +188,7 @@ func (f *jobForm) nameControls(text string) string {
 
 // explain translates a message of the API, and names the controls that it concerns.
 func (f *jobForm) explain(text string, coded ...*client.Message) string {
-	return f.nameControls(TranslateMessage(f.lang, text, coded...))
+	return f.nameControls(withoutReferences(TranslateMessage(f.lang, text, coded...)))
 }
 
 // errorOf returns the text of a field's error, in the form's terms.

@@ -220,7 +220,7 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 	if err := errors.Join(err, fileErr); err != nil {
 		return err
 	}
-	shown, _ := f.holdSecrets(heldField, f.jobValues(), f.isSecret)
+	shown := f.masked(f.jobValues())
 	blocking, behind := leftbehind.Blocking(run.Plan.Leftovers)
 	betweenBuckets := !f.isDirectory("source") && !f.isDirectory("destination")
 	step := &planStep{

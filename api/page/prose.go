@@ -27,6 +27,7 @@ var (
 // prose returns a message, which is already in the page's language, as HTML. It marks times, so that the
 // script shows them in the reader's zone, and names the UI's controls instead of commands.
 func prose(lang, text string) template.HTML {
+	text = withoutReferences(text)
 	var b strings.Builder
 	done := 0
 	for _, span := range specialSpans(text) {
@@ -38,6 +39,14 @@ func prose(lang, text string) template.HTML {
 	}
 	b.WriteString(template.HTMLEscapeString(text[done:]))
 	return template.HTML(b.String()) // every part is escaped
+}
+
+// headerReference matches the advice to read a header from a variable or a file.
+var headerReference = lazyre.New(`header\.([\w-]+)=env:(?:NAME|VARIABLE)\b(?: (?:or|或) file:PATH)?`)
+
+// withoutReferences replaces that advice with the form that nodes accept.
+func withoutReferences(text string) string {
+	return headerReference.ReplaceAllString(text, "header.secret:${1}=VALUE")
 }
 
 // specialSpans returns the start and end of each match of specialText that is not part of a longer name.

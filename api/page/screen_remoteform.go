@@ -104,7 +104,7 @@ func (r *remoteForm) showForm() error {
 	}
 	hidden := map[string]string{}
 	maps.Copy(hidden, r.job)
-	data := map[string]any{"Hidden": hidden, "InJob": r.job != nil, "New": r.name == "", "Failed": r.failed}
+	data := map[string]any{"Hidden": hidden, "InJob": r.job != nil, "New": r.name == "", "Failed": checkRows(r.lang, r.failed)}
 	title := r.t("Add remote")
 	switch {
 	case r.name != "":

@@ -77,7 +77,11 @@ func showRemote(x *exchange, result *client.RemoteTestResult) error {
 		Admin  bool
 		Test   client.RemoteTest
 		Result *client.RemoteTestResult
+		Checks []checkRow
 	}{Admin: x.who.Rules(), Test: postedRemoteTest(x), Result: result}
+	if result != nil {
+		data.Checks = checkRows(x.lang, result.Checks)
+	}
 	if err := x.callRemote(http.MethodGet, "", nil, &data.Remote); err != nil {
 		return err
 	}

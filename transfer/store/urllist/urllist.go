@@ -119,7 +119,8 @@ func (o *options) addHeader(name, value string) error {
 	}
 	switch name = textproto.CanonicalMIMEHeaderKey(name); name {
 	case "Authorization", "Cookie", "Proxy-Authorization":
-		return fmt.Errorf("option header.%s: do not put secrets in the URL; write env:NAME or file:PATH, and add auth_host=HOST", name)
+		return fmt.Errorf("option header.%s: do not put secrets in the URL; "+
+			"write header.%[1]s=env:NAME or file:PATH, and add auth_host=HOST", name)
 	}
 	o.headers.Set(name, value)
 	return nil
