@@ -10,8 +10,10 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/scheduler"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
+
+// authClass is the class of errors about invalid credentials and missing permissions.
+const authClass = "auth"
 
 // causeWords holds the description and the remedy of each cause.
 var causeWords = map[fsm.CauseCode]struct{ text, remedy *message.Message }{
@@ -89,7 +91,7 @@ func NewCause(c fsm.Cause) *client.Cause {
 		remedy = message.New("cause.failed.remedy_dead_links",
 			"ctl errors lists the dead links, and ctl retry requests them again")
 	}
-	isDenied := c.Code == fsm.CauseCannotOpen && c.Class == string(store.Auth)
+	isDenied := c.Code == fsm.CauseCannotOpen && c.Class == authClass
 	if isDenied {
 		remedy = message.New("cause.denied.remedy",
 			"correct the credentials in the remote or the job, or grant the missing permission")
