@@ -202,7 +202,7 @@ func TestAdviceFitsTheCause(t *testing.T) {
 		return &oddServer{replies: map[string]string{"EHLO": "250-test.local\r\n250 " + extension + "\r\n"}}
 	}
 	greeting := func(line string) *oddServer { return &oddServer{replies: map[string]string{"": line + "\r\n"}} }
-	encrypted := offering("8BITMIME")
+	encrypted := offering("STARTTLS")
 	encrypted.useTLS = true
 	const unencrypted = "Brigade does not send passwords unencrypted; set mail.security to starttls or tls"
 	for name, test := range map[string]struct {
