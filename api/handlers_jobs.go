@@ -59,7 +59,9 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 		return nil, err
 	}
 	var ids []string
+	var checks jobstatus.Checks
 	h.state.Read(func(state *fsm.State) {
+		checks = jobstatus.ChecksOf(state)
 		for _, job := range state.Jobs() {
 			ids = append(ids, job.ID)
 		}
@@ -78,6 +80,7 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 		if st, ok := h.leader.Status(id); ok {
 			d := jobstatus.NewLiveJob(st)
 			d.Buckets, d.DerivedFrom = h.state.summarizeBuckets(st.Job), h.derivedFrom(st.Job)
+			d.Findings = checks.Findings(st.Job)
 			h.state.Read(func(s *fsm.State) {
 				d.PendingDeletions = s.DeletionsToReview(st.Job)
 				if st.Job.Attempt != nil || st.Job.IsMigration() {
@@ -116,6 +119,9 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 	d.DerivedJobs = h.derivedJobs(st.Job)
 	h.state.Read(func(s *fsm.State) {
 		d.OtherWriters, d.AwaitedWriter = s.OtherWriters(st.Job)
+		if len(d.DerivedJobs) > 0 {
+			d.Findings = jobstatus.ChecksOf(s).Findings(st.Job)
+		}
 		jobstatus.AddMigration(&d, s, st.Job)
 	})
 	found, err := h.firstErrors(ctx, st.Job)

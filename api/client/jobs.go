@@ -61,6 +61,9 @@ type Job struct {
 	DerivedJobs []Derivative `json:"derived_jobs,omitempty"`
 	// Repair is set for a verify job once a repair has copied all its missing and different objects.
 	Repair *Repair `json:"repair,omitempty"`
+	// Findings is set if a check has found differences since this job's latest pass, and neither a repair
+	// nor a later check has cleared them. After a cutover, they do not affect Verdict.
+	Findings *Findings `json:"findings,omitempty"`
 	// AwaitedRepair is the ID of an unfinished repair that this job's cutover has to wait for. Set only
 	// for a single job.
 	AwaitedRepair string `json:"awaited_repair,omitempty"`
@@ -419,6 +422,14 @@ type Derivative struct {
 	Instance string `json:"instance"` // See Job.Instance.
 	// Disposable is true if the job has ended, and has neither moved objects nor been cut over.
 	Disposable bool `json:"disposable"`
+}
+
+// Findings counts the differences that a verify job has found for the job that it was derived from.
+type Findings struct {
+	Check string `json:"check"` // The ID of the verify job.
+	Wrong int64  `json:"wrong"` // Objects that are missing or different at the destination.
+	// Objects that exist only at the destination. It is 0 after a cutover, because applications add them.
+	Extra int64 `json:"extra"`
 }
 
 // Repair describes the successful repair of the objects that a verify job found missing or different.

@@ -55,6 +55,9 @@ func (d *cutoverPage) Pause() string {
 	return (time.Duration(d.Final.PauseSeconds) * time.Second).String()
 }
 
+// LateWriteAt returns migration.Guidance.LateWriteAt.
+func (r jobRow) LateWriteAt() *time.Time { return migration.Guide(r.Job, 0).LateWriteAt }
+
 // Waiting returns the settings that only wait for the last pass.
 func (r jobRow) Waiting() []client.Leftover {
 	return slices.DeleteFunc(slices.Clone(r.Leftovers), func(l client.Leftover) bool { return l.Cause != leftbehind.CausePending })

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"encoding/json"
 	"html/template"
 	"net/http"
@@ -20,7 +21,9 @@ type jobLink struct {
 	Operator bool   // viewers may not use it
 	Danger   bool
 	Download bool
-	URL      string // set by jobHead.Link
+	// Target returns the ID of the job that Path belongs to, or "" if there is none. It is nil for the job itself.
+	Target func(*client.Job) string
+	URL    string // set by jobHead.Link
 }
 
 func jobLinks() map[string]jobLink {
@@ -31,7 +34,12 @@ func jobLinks() map[string]jobLink {
 		"run":              {Label: say("Run a pass now"), Path: "/run", Operator: true},
 		"edit":             {Label: say("Edit the job"), Path: "/edit", Operator: true},
 		"verify":           {Label: say("Verify"), Path: "/verify", Operator: true},
-		"repair":           {Label: say("Resolve the differences"), Path: "/verify", Operator: true},
+		"repair":           {Label: say("Resolve the differences"), Path: "/verify", Operator: true, Target: originOf},
+		"run-origin":       {Label: say("Run a pass now"), Path: "/run", Operator: true, Target: originOf},
+		"origin-cutover":   {Label: say("Continue the cutover"), Path: "/cutover", Target: originOf},
+		"check":            {Label: say("Open the check"), Path: "#failures", Target: checkOf},
+		"late-writes":      {Label: say("Review late writes"), Path: "/cutover"},
+		"records":          {Label: say("Object records (JSONL)"), Path: "/records.jsonl", Download: true},
 		"deletions":        {Label: say("Review deletions"), Path: "/deletions"},
 		"limits":           {Label: say("Raise the limits"), Path: "/edit?focus=delete.max#f-delete.max", Operator: true},
 		"conflicts":        {Label: say("Review conflicts"), Path: "/conflicts"},
@@ -44,6 +52,10 @@ func jobLinks() map[string]jobLink {
 		"remove":           {Label: say("Remove the job"), Path: "/remove", Operator: true, Danger: true},
 	}
 }
+
+func originOf(j *client.Job) string { return j.DerivedFrom }
+
+func checkOf(j *client.Job) string { return cmp.Or(j.Findings, &client.Findings{}).Check }
 
 // description holds the parts of a job's configuration that its pages show.
 type description struct {
@@ -107,8 +119,11 @@ func (h jobHead) Link(name string) *jobLink {
 		return nil
 	}
 	id := h.ID
-	if name == "repair" {
-		id = h.DerivedFrom
+	if l.Target != nil {
+		id = l.Target(h.Job)
+		if id == "" {
+			return nil
+		}
 	}
 	l.Name = name
 	if l.Path != "" {

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -32,7 +33,7 @@ func (o *jobOptions) whyNoRepair(j *client.Job) phrase {
 	case j.DerivedFrom != "":
 		return say("This job is itself a repair. To repair more objects, use the Verify tab of the original job.")
 	case j.Protected || j.Watch.Stage() != "":
-		return say("Repair is not available once a cutover has begun, because applications may have written to the destination. Inspect each difference, and replace by hand only the objects that are wrong.")
+		return say("Repair is not available once a cutover has begun, because applications may have written to the destination. Run a pass instead, which copies what is missing and keeps what applications have written. If objects still differ, replace by hand only those that are wrong.")
 	case o.Buckets.All || copiesHistories || strings.HasPrefix(o.Source.URL, "urllist:"):
 		return say("Repair is not available for a job that copies all buckets, all versions or a URL list. To copy missing objects, run another pass. To replace a different object, first save and delete it at the destination, with all its versions if the job copies versions.")
 	}
@@ -45,7 +46,13 @@ func (x *exchange) passWarnings(j *client.Job) (lines []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.Delete.Mode == "apply" {
+	switch {
+	case o.Delete.Mode != "apply":
+	case j.Protected && x.isFullyProtected(j):
+		lines = append(lines, x.t("The pass deletes nothing that the cutover protects, and keeps what applications have written there."))
+	case j.Protected:
+		lines = append(lines, x.t("This job deletes objects that exist only at the destination, unless a cutover protects them."))
+	default:
 		lines = append(lines, x.t("This job deletes objects that exist only at the destination."))
 	}
 	if o.Move.Enabled {
@@ -55,4 +62,27 @@ func (x *exchange) passWarnings(j *client.Job) (lines []string, err error) {
 		lines = append(lines, x.t("Objects that were deleted from the destination since the cutover may be copied back from the source."))
 	}
 	return lines, nil
+}
+
+// isFullyProtected reports whether a cutover is known to protect every location that j has written to.
+func (x *exchange) isFullyProtected(j *client.Job) (protected bool) {
+	var all client.DestinationList
+	if x.get("/v1/destinations", &all) != nil {
+		return false
+	}
+	for _, d := range all.Destinations {
+		for _, w := range d.Writers {
+			root, _, _ := strings.Cut(w.Job, fsm.ChildSeparator)
+			switch {
+			case root != j.ID, w.Former:
+			case d.ProtectedSince == nil, w.Only != "":
+				return false
+			case len(d.Released) > 0, slices.Contains(d.ReleasedJobs, j.ID):
+				return false
+			default:
+				protected = true
+			}
+		}
+	}
+	return protected
 }

@@ -23,10 +23,13 @@ type problem struct {
 	Cause   string            // a message from the server; may have several lines
 	Keys    []client.KeyError // examples; optional
 	Remedy  phrase
-	Advice  string  // a remedy from the server, used if Remedy is empty
-	Link    string  // key in jobLinks of the action that helps; optional
-	Other   string  // like Link, for an alternative
-	Note    *phrase // explains Cause; optional
+	Advice  string    // a remedy from the server, used if Remedy is empty
+	Link    string    // key in jobLinks of the action that helps; optional
+	Other   string    // like Link, for an alternative
+	Note    *phrase   // explains Cause; optional
+	Doubt   fsm.Doubt // the reason or note of the verdict that the problem shows; optional
+	Names   []string  // the keys of the affected objects; optional
+	Unnamed int64     // the number of affected objects that Names omits
 
 	Message, AdviceMessage *client.Message // Cause and Advice as codes; optional
 }
@@ -97,6 +100,8 @@ func problemsOf(j *client.Job) (all []problem) {
 		})
 	}
 	all = append(all, verdictProblems(j)...)
+	all = append(all, findingProblems(j)...)
+	all = append(all, lateWriteProblems(j)...)
 	all = append(all, obstacleProblems(j)...)
 	if h := j.Health; hasHealthProblem(j) {
 		all = append(all, problem{
@@ -111,9 +116,13 @@ func problemsOf(j *client.Job) (all []problem) {
 // failures, and the notes about weak evidence.
 func verdictProblems(j *client.Job) (all []problem) {
 	add := func(title phrase, d *client.Doubt) {
-		all = append(all, problem{
-			Title: title, Cause: d.Text, Advice: d.Remedy, Message: d.Message, AdviceMessage: d.RemedyMessage,
-		})
+		p := problem{
+			Title: title, Doubt: d.Code, Cause: d.Text, Advice: d.Remedy, Message: d.Message, AdviceMessage: d.RemedyMessage,
+		}
+		if d.Code == fsm.DoubtDifferences {
+			p.Link = "check"
+		}
+		all = append(all, p)
 	}
 	if d := doubt.Lasting(j); d != nil && j.Objects.Failed == 0 {
 		if d.Code != fsm.DoubtStuck && d.Code != fsm.DoubtFailed {

@@ -46,6 +46,12 @@ func guidanceFor(j *client.Job, s jobstatus.Status) guidance {
 		return guidance{say("The job is paused until someone resumes it."), "continue", s.Health != jobstatus.OK}
 	case s.Health == jobstatus.OK:
 		return healthyGuidance(j, s)
+	case s.Health == jobstatus.NeedsReview:
+		return reviewGuidance(j)
+	case s.Health == jobstatus.Differs && j.Repair != nil && j.Objects.Extra > 0:
+		return guidance{counted(j.Objects.Extra,
+			"The missing and different objects have been repaired, but %s object exists only at the destination.",
+			"The missing and different objects have been repaired, but %s objects exist only at the destination."), "report", true}
 	case s.Health == jobstatus.Differs && j.Repair != nil:
 		return guidance{say("The missing and different objects have been repaired, but the comparison found other problems too."), "report", true}
 	case s.Health == jobstatus.Differs:
@@ -227,7 +233,10 @@ func failedGuidance(j *client.Job) guidance {
 
 // afterDifferences returns the action that follows a verify job with differences.
 func afterDifferences(j *client.Job) string {
-	if j.DerivedFrom != "" {
+	switch {
+	case isCutoverCheck(j):
+		return "origin-cutover"
+	case j.DerivedFrom != "" && j.Objects.Failed > 0:
 		return "repair"
 	}
 	return "report"

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -30,14 +31,38 @@ func derivedFields(x *exchange, j *client.Job, kind string) map[string]string {
 	return fields
 }
 
-// derivedRows returns the verifications of j, followed by its repairs.
+// maxOtherDerived limits the derived jobs that the Verify tab lists although it has not named them.
+const maxOtherDerived = 20
+
+// isCutoverCheck reports whether j is the verify job that a migration's cutover has started.
+func isCutoverCheck(j *client.Job) bool {
+	return j.DerivedFrom != "" && j.ID == fsm.CheckID(j.DerivedFrom)
+}
+
+// IsCutoverCheck is isCutoverCheck for templates.
+func (r jobRow) IsCutoverCheck() bool { return isCutoverCheck(r.Job) }
+
+// derivedRows returns the verifications of j, followed by its repairs and by the derived jobs that its cutover
+// or a client of the API has named.
 func derivedRows(x *exchange, j *client.Job) (rows []jobRow, err error) {
+	others := slices.Clone(j.DerivedJobs)
 	for _, kind := range []string{"check", "repair"} {
 		jobs, err := x.p.derivedJobs(x.r, x.who, j, kind)
 		if err != nil {
 			return nil, err
 		}
 		for _, d := range jobs {
+			rows = append(rows, newRow(d))
+		}
+		prefix := derivedPrefix(j.ID, kind)
+		others = slices.DeleteFunc(others, func(d client.Derivative) bool { return strings.HasPrefix(d.ID, prefix) })
+	}
+	for _, other := range others[:min(len(others), maxOtherDerived)] {
+		d := &client.Job{}
+		if err := x.get(jobPath(other.ID), d); err != nil && !isJobGone(err) {
+			return nil, err
+		}
+		if d.DerivedFrom == j.ID {
 			rows = append(rows, newRow(d))
 		}
 	}
@@ -74,6 +99,8 @@ func showChecks(x *exchange) error {
 	}
 	x.live = true
 	noRepair := o.whyNoRepair(j)
+	repairable := noRepair.text == ""
+	offersPass := !repairable && j.DerivedFrom == "" && jobHead{jobRow: newRow(j), Operates: true}.Offered("run")
 	return x.showTab(j, "verify", "verify.html", "Verify", struct {
 		*client.Job
 		Rows       []jobRow
@@ -81,7 +108,8 @@ func showChecks(x *exchange) error {
 		Fields     map[string]string
 		Repairable bool
 		NoRepair   phrase // the reason if Repairable is false
-	}{j, rows, cmp.Or(x.form.Get("verify"), "checksum"), derivedFields(x, j, "check"), noRepair.text == "", noRepair})
+		OffersPass bool   // another pass takes the place of a repair
+	}{j, rows, cmp.Or(x.form.Get("verify"), "checksum"), derivedFields(x, j, "check"), repairable, noRepair, offersPass})
 }
 
 func askToRepair(x *exchange) error {

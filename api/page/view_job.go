@@ -68,6 +68,7 @@ func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
 	}
 	d := newDetail(head)
 	d.BucketPage, d.Failures = buckets, readFailures(p, r, who, j)
+	d.addCheckProblems(p, r, who)
 	d.LimitsForm = newLimitsForm(&head.Spec, r.PostForm)
 	var rates client.JobRates
 	if err := p.get(r, who, jobPath(j.ID)+"/rates", &rates); err == nil { // the chart is optional

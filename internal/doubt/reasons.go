@@ -25,8 +25,12 @@ func paused(Facts) (text, remedy *message.Message) {
 func differences(f Facts) (text, remedy *message.Message) {
 	j := f.Job
 	if c := j.FailedCheck(); c != nil {
+		n := c.Wrong
+		if c.Attempt != 0 { // Objects that only the destination has block a cutover, but no other verdict.
+			n += c.Extra
+		}
 		return message.New("doubt.check_differences",
-				"a check has found that %s between the source and the destination", differ(c.Wrong+c.Extra)),
+				"a check has found that %s between the source and the destination", differ(n)),
 			message.New("remedy.run", "run another pass")
 	}
 	if j.Watching() {

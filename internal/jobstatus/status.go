@@ -47,6 +47,7 @@ const (
 	Delayed        Health = "delayed" // by a problem that has not lasted long enough for an alert
 	Retrying       Health = "retrying"
 	NeedsAttention Health = "needs attention"
+	NeedsReview    Health = "needs review" // a late write or a later check casts doubt on a cutover
 	NotProven      Health = "not proven"
 	DoNotSwitch    Health = "do not switch" // SafeToSwitch has been withdrawn
 	Differs        Health = "differs"
@@ -55,7 +56,7 @@ const (
 )
 
 // Problems lists the values of Health other than OK. Each needs the same translations as a phase.
-var Problems = []Health{Delayed, Retrying, NeedsAttention, NotProven, DoNotSwitch, Differs, Failed, Halted}
+var Problems = []Health{Delayed, Retrying, NeedsAttention, NeedsReview, NotProven, DoNotSwitch, Differs, Failed, Halted}
 
 // String returns the phase, followed by the health unless that is OK.
 func (s Status) String() string {
@@ -67,7 +68,10 @@ func (s Status) String() string {
 
 // AllowsSwitch reports whether a notification may announce that applications can use the destination.
 func (s Status) AllowsSwitch() bool {
-	return s.Health == OK && (s.Phase == SafeToSwitch || s.Phase == CutOver)
+	if s.Phase == CutOver {
+		return s.Health == OK || s.Health == NeedsReview
+	}
+	return s == Status{SafeToSwitch, OK}
 }
 
 // with returns s with a problem, and without the promise that its phase may make.
@@ -108,6 +112,8 @@ func storedStatus(j *client.Job) Status {
 	switch {
 	case s.Health == OK && CannotOpen(j):
 		return s.with(Delayed)
+	case needsReview(j, s):
+		return s.with(NeedsReview)
 	case !awaitsCutover(j), !HasCaughtUp(j, s):
 		return s
 	case migration.ObstaclesOf(j) != nil, j.Remedy != nil:

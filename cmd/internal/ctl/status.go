@@ -469,6 +469,9 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	for _, line := range render.VerdictLines(j) {
 		row("not proven", "%s", line)
 	}
+	for _, line := range reviewRows(j) {
+		row(line[0], "%s", line[1])
+	}
 	for _, d := range doubt.WeakEvidence(j.Verdict) {
 		row("note", "%s", render.DoubtText(&d))
 	}

@@ -27,7 +27,7 @@ type Guidance struct {
 	// than EventDelay, and the cutover has not been ready yet.
 	LateWrite time.Duration
 	// LateWriteAt is when the latest change arrived, if that was too late to have preceded the end of the
-	// writes. Unlike LateWrite, it stays set once the cutover is ready. Otherwise it is nil.
+	// writes. Unlike LateWrite, it stays set until a pass has succeeded after the cutover. Otherwise it is nil.
 	LateWriteAt *time.Time
 	// LateCopies describes the objects that still had to be copied after it was safe to switch, or is nil.
 	LateCopies *client.Doubt
@@ -39,6 +39,9 @@ func Guide(j *client.Job, maxLag time.Duration) Guidance {
 	g := Guidance{
 		Delay: DelayOf(j, maxLag), Obstacles: final.Obstacles, Blocked: Step(final.Step) == Blocked,
 		LateWrite: lateWrite(w), LateWriteAt: lateWriteAt(w), LateCopies: lateCopies(j.Verdict),
+	}
+	if hasPassedSinceCutover(j) { // That pass has copied the change, and LateCopies counts any further ones.
+		g.LateWriteAt = nil
 	}
 	isCaughtUp := g.Delay == NoDelay && len(g.Obstacles) == 0
 	switch {
@@ -57,6 +60,29 @@ func WatchOf(j *client.Job) *client.Watch {
 		return j.Watch
 	}
 	return &client.Watch{State: client.WatchPolling, Cutover: cmp.Or(j.Final, &client.Final{}).Cutover}
+}
+
+// HasLateWrites reports whether the source was written to after it was safe to switch, and no pass has
+// found it unchanged since.
+func HasLateWrites(j *client.Job) bool {
+	if lateCopies(j.Verdict) != nil {
+		return true
+	}
+	w := WatchOf(j)
+	at := lateWriteAt(w)
+	if at == nil || hasPassedSinceCutover(j) {
+		return false
+	}
+	return w.Cutover.ReadyAt != nil && at.After(*w.Cutover.ReadyAt)
+}
+
+// hasPassedSinceCutover reports whether the job's last successful pass began after its cutover was done.
+func hasPassedSinceCutover(j *client.Job) bool {
+	c, began := WatchOf(j).Cutover, cmp.Or(j.Verdict, &client.Verdict{}).ComparedAt
+	if c == nil || c.DoneAt == nil {
+		return false
+	}
+	return began != nil && began.After(*c.DoneAt)
 }
 
 func lateWrite(w *client.Watch) time.Duration {
