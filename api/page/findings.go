@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -13,6 +14,11 @@ import (
 
 // maxExtraPages limits the pages of a check's report in which a page looks for destination-only objects.
 const maxExtraPages = 3
+
+// remedyAfterCutover is the remedy for missing and different objects at a protected destination.
+//
+//nolint:lll // Each message must be one literal, which is the key of its translation.
+var remedyAfterCutover = say("If applications have changed or deleted these objects at the destination, nothing is wrong, and you can remove the check. Otherwise run a pass, which copies what is missing and keeps what applications have written.")
 
 // findingProblems returns what a check has found since a job's latest pass, except for the missing and
 // different objects that the verdict counts.
@@ -29,7 +35,7 @@ func findingProblems(j *client.Job) (all []problem) {
 			Subject: f.Check, Remedy: say("Run another pass, which copies those objects again."), Link: "check", Other: "run",
 		}
 		if j.Protected {
-			p.Remedy = say("If applications have changed or deleted these objects at the destination, nothing is wrong, and you can remove the check. Otherwise run a pass, which copies what is missing and keeps what applications have written.")
+			p.Remedy = remedyAfterCutover
 		}
 		all = append(all, p)
 	}
@@ -55,7 +61,7 @@ func extraProblem(n int64) problem {
 //
 //nolint:lll // Each message must be one literal, which is the key of its translation.
 func lateWriteProblems(j *client.Job) []problem {
-	if !migration.HasLateWrites(j) || migration.WatchOf(j).Stage() != client.CutoverDone {
+	if !jobstatus.HasLateWrites(j) {
 		return nil
 	}
 	p := problem{
@@ -87,11 +93,19 @@ func (d *jobDetail) addCheckProblems(p *Page, r *http.Request, who *visitor) {
 		return
 	}
 	var origin client.Job
-	switched := d.DerivedFrom != "" && p.get(r, who, jobPath(d.DerivedFrom), &origin) == nil && origin.Protected
-	if switched && d.FailedBy["missing"]+d.FailedBy["differs"] > 0 {
+	if d.DerivedFrom != "" && !d.IsCutoverCheck() {
+		_ = p.get(r, who, jobPath(d.DerivedFrom), &origin)
+	}
+	switch {
+	case d.FailedBy["missing"]+d.FailedBy["differs"] == 0, d.Repair != nil:
+	case hasPassedSince(&origin, d.FinishedAt):
 		d.Problems = append(d.Problems, problem{
-			Title: say("The destination has been cut over"), Link: "run-origin", Other: "remove",
-			Remedy: say("If applications have changed or deleted these objects at the destination, nothing is wrong, and you can remove the check. Otherwise run a pass, which copies what is missing and keeps what applications have written."),
+			Title: say("The job has run a pass since this check"), Link: "verify-origin", Other: "remove",
+			Remedy: say("That pass may have resolved the differences. Verify again to be sure, and remove this check."),
+		})
+	case origin.Protected:
+		d.Problems = append(d.Problems, problem{
+			Title: say("The destination has been cut over"), Link: "run-origin", Other: "remove", Remedy: remedyAfterCutover,
 		})
 	}
 	if d.Objects.Extra == 0 {
@@ -100,12 +114,20 @@ func (d *jobDetail) addCheckProblems(p *Page, r *http.Request, who *visitor) {
 	extra := extraProblem(d.Objects.Extra)
 	extra.Names, extra.Link, extra.Other = readExtraKeys(p, r, who, d.Job), "records", "remove"
 	extra.Unnamed = max(0, d.Objects.Extra-int64(len(extra.Names)))
-	if switched {
+	if origin.Protected {
 		extra.Remedy = say("Applications may have written such objects since the cutover. Delete only those that do not belong there, and remove the check once you have dealt with its findings.")
 	}
 	// Without failed objects, the verdict only repeats this number.
 	d.Problems = slices.DeleteFunc(d.Problems, func(p problem) bool { return p.Doubt == fsm.DoubtDifferences })
 	d.Problems = append(d.Problems, extra)
+}
+
+// hasPassedSince reports whether the last successful pass of j began after the given time, which may be nil.
+func hasPassedSince(j *client.Job, at *time.Time) bool {
+	if j.Verdict == nil || at == nil {
+		return false
+	}
+	return j.Verdict.ComparedAt != nil && j.Verdict.ComparedAt.After(*at)
 }
 
 // readExtraKeys returns the first keys that a verify job has found only at the destination.

@@ -25,13 +25,13 @@ func TestStatusShowsLateWrites(t *testing.T) {
 		cutover := &client.Cutover{Stage: client.CutoverDone, StoppedAt: at(0), ReadyAt: at(200), SwitchedAt: at(300), DoneAt: at(400)}
 		j := &client.Job{
 			ID: "j", State: fsm.Succeeded, Protected: true, Verdict: &client.Verdict{Proven: true, ComparedAt: at(c.compared)},
-			Watch: &client.Watch{State: client.WatchEnded, Cutover: cutover, LastChangeAt: at(c.change), LateKey: "late.txt"},
+			Watch: &client.Watch{State: client.WatchEnded, Cutover: cutover, LastChangeAt: at(c.change), LateKey: "straggler"},
 		}
 		s, page := statusOf(j), jobPage(t, j)
 		if s.String() != c.want || s.NeedsUser != (c.want != "cut over") || !s.AllowsSwitch() {
 			t.Errorf("a change %s: statusOf = %+v, want %q", name, s, c.want)
 		}
-		if got := strings.Contains(page, "late.txt"); got != c.named {
+		if got := strings.Contains(page, "straggler"); got != c.named {
 			t.Errorf("a change %s: the page names the key: %v, want %v", name, got, c.named)
 		}
 		if got := strings.Contains(page, "then run a pass"); got != s.NeedsUser {
@@ -57,7 +57,7 @@ func TestPassWarnsOfDeletionsUnlessAllIsProtected(t *testing.T) {
 		{[]client.Destination{{ProtectedSince: since, Writers: []client.Writer{{Job: "other"}}}}, warning},
 	} {
 		s := newStand(t)
-		s.addJob("j", map[string]any{"delete": map[string]any{"mode": "apply"}})
+		s.respond("/v1/jobs/j/spec", map[string]any{"delete": map[string]any{"mode": "apply"}})
 		s.respond("/v1/jobs/j", client.Job{ID: "j", State: fsm.Succeeded, Protected: true})
 		s.respond("/v1/destinations", client.DestinationList{Destinations: c.records})
 		s.browser().in(s.token("ann", fsm.Operator, 0)).get("/jobs/j/run").expect(t, http.StatusOK, c.want)

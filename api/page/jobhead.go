@@ -35,6 +35,7 @@ func jobLinks() map[string]jobLink {
 		"edit":             {Label: say("Edit the job"), Path: "/edit", Operator: true},
 		"verify":           {Label: say("Verify"), Path: "/verify", Operator: true},
 		"repair":           {Label: say("Resolve the differences"), Path: "/verify", Operator: true, Target: originOf},
+		"verify-origin":    {Label: say("Verify"), Path: "/verify", Operator: true, Target: originOf},
 		"run-origin":       {Label: say("Run a pass now"), Path: "/run", Operator: true, Target: originOf},
 		"origin-cutover":   {Label: say("Continue the cutover"), Path: "/cutover", Target: originOf},
 		"check":            {Label: say("Open the check"), Path: "#failures", Target: checkOf},

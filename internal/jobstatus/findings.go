@@ -85,5 +85,10 @@ func needsReview(j *client.Job, s Status) bool {
 	case IsDisputed(j):
 		return true
 	}
-	return s.Phase == CutOver && migration.HasLateWrites(j)
+	return HasLateWrites(j)
+}
+
+// HasLateWrites is migration.HasLateWrites for a job whose cutover and passes have ended.
+func HasLateWrites(j *client.Job) bool {
+	return rests(j) && migration.WatchOf(j).Stage() == client.CutoverDone && migration.HasLateWrites(j)
 }

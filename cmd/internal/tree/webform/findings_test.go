@@ -4,6 +4,7 @@ package webform
 
 import (
 	"html"
+	"net/http"
 	"os"
 	"strings"
 	"testing"
@@ -54,19 +55,20 @@ func TestCheckAfterCutoverLeadsToAPass(t *testing.T) {
 	write(t, n.Dst+"/new", "written by an application")
 	b.get("/jobs/j/verify").post("job", "j-check-1", "verify", "checksum").shows(`id="run-pass"`)
 	b.await(n, "/jobs/j", "needs review").shows("found 1 missing or different file", `href="/jobs/j-check-1#failures"`).omits(complete)
-	b.await(n, "/", "found 1 missing or different file")
+	b.await(n, "/", "found 1 missing or different object")
 	wantStatus(t, n, "j", "job j-check-1 has found 1 missing or different object")
 	b.await(n, "/jobs/j-check-1", `href="/jobs/j/run"`).shows("<bdi>new</bdi>", "Applications may have written such files")
 
 	b.get("/jobs/j/run").omits("deletes files that exist only").shows("deletes nothing").post()
 	b.await(n, "/jobs/j", "the source was written to after").shows("1 file still had to be copied").omits("A check has found")
 	wantStatus(t, n, "j", "1 object still had to be copied")
+	b.await(n, "/jobs/j-check-1", "has run a pass since this check").omits(`href="/jobs/j/run"`)
 	for _, name := range []string{"/late", "/new"} {
 		_, err := os.Stat(n.Dst + name)
 		must(t, err)
 	}
 	b.get("/jobs/j/run").post()
-	b.await(n, "/jobs/j", complete)
+	b.await(n, "/jobs/j", `class="verdict done"`).omits("Late writes")
 }
 
 func TestCheckNamesFilesOnlyAtTheDestination(t *testing.T) {
@@ -76,16 +78,37 @@ func TestCheckNamesFilesOnlyAtTheDestination(t *testing.T) {
 	n.Reaches("j", fsm.Succeeded)
 	write(t, n.Dst+"/d/0", "damaged")
 	must(t, os.Remove(n.Dst+"/d/1"))
-	write(t, n.Dst+"/extra.txt", "extra")
+	write(t, n.Dst+"/stray", "extra")
 	b := openTab(t, n)
 	b.get("/jobs/j/verify").post("job", "j-check-1", "verify", "checksum")
 	b.await(n, "/jobs/j", "2 files differ").shows(extra, `href="/jobs/j-check-1#failures"`)
 	b.get("/jobs/j/repair?check=j-check-1").post()
-	b.await(n, "/jobs/j-check-1", "have been repaired, but "+extra).shows("<bdi>extra.txt</bdi>", "delete them and verify again")
+	b.await(n, "/jobs/j-check-1", "have been repaired, but "+extra).shows("<bdi>stray</bdi>", "delete them and verify again")
 	b.await(n, "/jobs/j", "Every file that the job selected").shows(extra).omits("missing or different")
 	wantStatus(t, n, "j", "1 object only at the destination")
 
-	must(t, os.Remove(n.Dst+"/extra.txt"))
+	must(t, os.Remove(n.Dst+"/stray"))
 	b.get("/jobs/j/verify").post("job", "j-check-2", "verify", "checksum")
-	b.await(n, "/jobs/j", "There is nothing to do")
+	n.Reaches("j-check-2", fsm.Succeeded)
+	if found := n.Status("j").Findings; found != nil {
+		t.Errorf("after a check without differences the findings are %+v, want none", found)
+	}
+}
+
+func TestLateWriteNeedsReviewUntilAPassFindsNothing(t *testing.T) {
+	const warning = "may still be writing"
+	n := treetest.StartNode(t)
+	n.Run(0, "ctl", "add", n.Src, n.Dst, "--id", "j", "--set", "preset=migrate", "--watch", "--yes")
+	b := openTab(t, n)
+	b.await(n, "/jobs/j", "Prepare the cutover")
+	b.send(http.MethodPost, "/jobs/j/cutover/stopped?strict", b.get("/jobs/j/cutover/stopped").fields)
+	b.await(n, "/jobs/j/cutover", `id="switched"`)
+	write(t, n.Src+"/straggler", "late")
+	b.await(n, "/jobs/j", warning)
+	b.await(n, "/jobs/j/cutover", `id="switched"`).get("/jobs/j/cutover/switched").post()
+	b.await(n, "/jobs/j", "needs review").shows(warning, "straggler")
+	b.await(n, "/", "the source was written to after it was safe to switch")
+	wantStatus(t, n, "j", warning)
+	b.get("/jobs/j/run").post()
+	b.await(n, "/jobs/j", `class="verdict done"`).omits(warning)
 }
