@@ -22,8 +22,6 @@ var remedyAfterCutover = say("If applications have changed or deleted these obje
 
 // findingProblems returns what a check has found since a job's latest pass, except for the missing and
 // different objects that the verdict counts.
-//
-//nolint:lll // Each message must be one literal, which is the key of its translation.
 func findingProblems(j *client.Job) (all []problem) {
 	f := j.Findings
 	if f == nil {
@@ -48,8 +46,6 @@ func findingProblems(j *client.Job) (all []problem) {
 }
 
 // extraProblem returns the problem for n objects that a check has found only at the destination.
-//
-//nolint:lll // Each message must be one literal, which is the key of its translation.
 func extraProblem(n int64) problem {
 	return problem{
 		Title:  counted(n, "%s object exists only at the destination", "%s objects exist only at the destination"),
@@ -58,8 +54,6 @@ func extraProblem(n int64) problem {
 }
 
 // lateWriteProblems returns a problem if the source was written to after it was safe to switch.
-//
-//nolint:lll // Each message must be one literal, which is the key of its translation.
 func lateWriteProblems(j *client.Job) []problem {
 	if !jobstatus.HasLateWrites(j) {
 		return nil

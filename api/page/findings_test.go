@@ -63,3 +63,22 @@ func TestPassWarnsOfDeletionsUnlessAllIsProtected(t *testing.T) {
 		s.browser().in(s.token("ann", fsm.Operator, 0)).get("/jobs/j/run").expect(t, http.StatusOK, c.want)
 	}
 }
+
+func TestCheckOfACutoverLeadsToThatCutover(t *testing.T) {
+	check := client.Job{
+		ID: fsm.CheckID("j"), Type: fsm.TypeVerify, State: fsm.Failed, DerivedFrom: "j", Objects: client.Objects{Failed: 1},
+		Verdict: &client.Verdict{Reasons: []client.Doubt{{Code: fsm.DoubtDifferences}}},
+	}
+	if page := jobPage(t, &check); !strings.Contains(page, `href="/jobs/j/cutover"`) {
+		t.Errorf("the check's page has no link to the cutover:\n%s", page)
+	}
+	s := newStand(t)
+	s.addJob("j", specBetween("/a", "/b"))
+	s.respond("/v1/jobs/j", client.Job{ID: "j", DerivedJobs: []client.Derivative{{ID: "removed"}, {ID: check.ID}}})
+	s.respond(jobPath(check.ID), check)
+	a := s.browser().in(s.token("ann", fsm.Operator, 0)).get("/jobs/j/verify")
+	a.expect(t, http.StatusOK, check.ID)
+	if strings.Contains(a.text, "/repair?check=") {
+		t.Errorf("the Verify tab offers to repair the check of a cutover:\n%s", a.text)
+	}
+}

@@ -53,3 +53,20 @@ func TestFindings(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyACutoverNeedsReview(t *testing.T) {
+	for _, c := range []struct {
+		protected bool
+		findings  client.Findings
+		want      Health
+	}{
+		{true, client.Findings{Wrong: 1}, NeedsReview},
+		{true, client.Findings{Extra: 1}, OK},
+		{false, client.Findings{Wrong: 1}, OK}, // Before a cutover, the verdict decides.
+	} {
+		j := &client.Job{State: fsm.Succeeded, Verdict: &client.Verdict{Proven: true}, Protected: c.protected, Findings: &c.findings}
+		if got := StatusOf(j).Health; got != c.want {
+			t.Errorf("health with %+v = %q, want %q", c, got, c.want)
+		}
+	}
+}
