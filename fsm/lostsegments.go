@@ -101,7 +101,10 @@ func (j *Job) outdatedReason() string {
 // directories.
 func (s *State) replacePass(old *Job, reason string, at int64) error {
 	ended := clone(old)
-	ended.State, ended.Reason, ended.Class, ended.Finished = Failed, reason, replacedClass, at
+	ended.State, ended.Finished = Failed, at
+	if s.level >= journalLevel { // Older entries must replay unchanged.
+		ended.Reason, ended.Class = reason, replacedClass
+	}
 	s.putJob(ended)
 	err := s.startPass(ended, StartPass{
 		Job: old.ID, Nonce: old.Nonce, Pass: old.Pass + 1, At: at, Clock: at + old.PassClock - old.Started,
