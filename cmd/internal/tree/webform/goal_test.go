@@ -89,7 +89,7 @@ func TestHeldDeletionsCanBeApprovedDuringACutover(t *testing.T) {
 	list.shows("d/0", `id="raise"`)
 	b.get("/jobs/j/edit?focus=delete.max").shows(`aria-describedby="about-delete.max" autofocus`, `id="advanced" class="panel" open`)
 	review := regexp.MustCompile(`/jobs/j/deletions/approve\?review=\w+`).FindString(list.body)
-	b.get(review).shows("Delete these objects?").submit().shows("Deletions approved.")
+	b.get(review).shows("Delete these files?").submit().shows("Deletions approved.")
 	n.Eventually("it is safe to switch", func() bool { return strings.Contains(b.get("/jobs/j").body, "It is safe to switch") })
 }
 

@@ -83,7 +83,7 @@ func TestMoveNeedsPermissionAndWarns(t *testing.T) {
 	form.submit("do", "plan").shows(warning).submit("do", "start")
 	n.Reaches("j", fsm.Succeeded)
 	n.Eventually("the page counts the moved objects", func() bool {
-		return strings.Contains(b.get("/jobs/j").body, "Deleted from the source</dt><dd>10 objects<")
+		return strings.Contains(b.get("/jobs/j").body, "Deleted from the source</dt><dd>10 files<")
 	})
 	b.get("/jobs/j/edit").submit("do", "save", "filter.exclude", "tmp/").shows(warning).submit("do", "save-deleting").shows("Configuration saved.")
 }
@@ -122,5 +122,5 @@ func TestEditRejectsAReplacedJob(t *testing.T) {
 	form.submit("do", "save", "priority", "5").shows("was replaced")
 	question.submit("do", "save-deleting").shows("was replaced").submit("do", "save").shows("was replaced")
 	b.get("/jobs/j/edit").holds("delete.mode", "").submit("do", "save", "delete.mode", "apply").submit("do", "save-deleting")
-	b.get("/jobs/j/run").shows("This job deletes objects")
+	b.get("/jobs/j/run").shows("This job deletes files")
 }
