@@ -272,7 +272,11 @@ func TestKeyRotation(t *testing.T) {
 			t.Errorf("%v after the change of the key: %v", line, err)
 		}
 	}
-	if d, ok := n2.notices(t); !ok || len(d.Receivers) != 2 || !strings.Contains(d.Receivers[0].Problem, "refused") || !strings.Contains(d.Receivers[1].Problem, "refused") {
+	d, ok := n2.notices(t)
+	if !ok || len(d.Receivers) != 2 {
+		t.Fatalf("the notices are %+v, want two recipients", d)
+	}
+	if !strings.Contains(d.Receivers[0].Problem, "nothing is listening") || !strings.Contains(d.Receivers[1].Problem, "refused") {
 		t.Errorf("with the new key, settings are not opened: %+v", d)
 	}
 	later.proxy.Clear()
