@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -62,19 +63,34 @@ func mount(t *testing.T, p protocol, address, dir string, options ...string) sha
 	case nfs40, nfs42:
 		kind, always, source = "nfs", "vers="+strings.TrimPrefix(string(p), "NFSv"), address+":"+exported
 	case smb3:
-		awaitSamba(t, address)
 		kind, always, source = "cifs", "vers=3.1.1,iocharset=utf8,user=root,password=test", "//"+address+exported
 	}
 	s.arguments = []string{"-t", kind, "-o", strings.Join(append(options, always), ","), source, s.mount}
-	run(t, "mount", s.arguments...)
+	s.attach(t)
 	t.Cleanup(func() { run(t, "umount", "-l", s.mount) })
 	return s
+}
+
+// sambaNotReady matches what mount.cifs prints for ECONNREFUSED and EHOSTDOWN.
+var sambaNotReady = regexp.MustCompile(`mount error\((111|112)\)`)
+
+// attach runs the command mount until the server answers. An open port is not enough: the SMB client
+// waits only 20 s for the first answer, and on a busy machine Samba needs longer for a new connection.
+func (s share) attach(t *testing.T) {
+	t.Helper()
+	await(t, "an answer from Samba", func() bool {
+		out, err := exec.Command("mount", s.arguments...).CombinedOutput()
+		if err != nil && !sambaNotReady.Match(out) {
+			t.Fatalf("mount %q: %v\n%s", s.arguments, err, out)
+		}
+		return err == nil
+	})
 }
 
 // remount mounts the share again, which empties the client's caches.
 func (s share) remount(t *testing.T) {
 	run(t, "umount", s.mount)
-	run(t, "mount", s.arguments...)
+	s.attach(t)
 }
 
 // secondClient mounts the share once more, with caches of its own.
@@ -95,7 +111,10 @@ func restartServer(t *testing.T, p protocol) {
 	// The process that listens has started one for each connection.
 	run(t, "bash", "-c", `kill -9 -- -$(cat /run/samba/smbd.pid) && rm /run/samba/smbd.pid &&
 		until smbd -D -s /run/smb.conf; do sleep 1; done </dev/null >/dev/null 2>&1`)
-	awaitSamba(t, addresses["old"])
+	await(t, "Samba", func() bool {
+		conn, err := net.Dial("tcp", addresses["old"]+":445")
+		return err == nil && conn.Close() == nil
+	})
 }
 
 // await waits until a condition holds.
@@ -106,13 +125,6 @@ func await(t *testing.T, what string, holds func() bool) {
 			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
-}
-
-func awaitSamba(t *testing.T, address string) {
-	await(t, "Samba", func() bool {
-		conn, err := net.Dial("tcp", address+":445")
-		return err == nil && conn.Close() == nil
-	})
 }
 
 // options returns the line of a share in the mount table.
