@@ -62,6 +62,12 @@ build_program() {
   go run ./test/binary/build "$BRIGADE_BIN"
 }
 
+# build_releases builds the earlier releases before the tests need them. Otherwise several packages would
+# compile each one at once, and leave the tests so little CPU time that they time out.
+build_releases() {
+  GOGC=400 GOMEMLIMIT=1GiB go run ./test/binary/releases
+}
+
 # run passes its arguments to go test, along with the arrays build_flags and chosen. Compiling first keeps
 # the compiler from competing with the tests, and lets it collect less garbage.
 run() {
@@ -111,14 +117,14 @@ case $suite in
     build_flags=(-tags integration)
     chosen=("${slowest[@]}" "${tagged[@]}")
     build_program
+    build_releases
     run_in_parallel -run "$(tests_in "${files[@]}")"
     ;;
   nightly)
     build_flags=(-tags 'integration,nightly')
     chosen=(./test/gate ./test/applications "${slowest[@]}" ./...) # Their nightly tests take the longest of all.
     build_program
-    # Beside the tests, the compiler would get so little CPU time that the upgrade tests time out.
-    GOGC=400 GOMEMLIMIT=1GiB go run ./test/binary/releases
+    build_releases
     run_in_parallel -timeout=2h
     ;;
   race)
