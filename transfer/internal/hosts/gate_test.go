@@ -15,6 +15,9 @@ import (
 // site is a simulated host.
 type site struct {
 	latency time.Duration
+	// stagger, times a key's number, delays its requests and responses. Without it, the events of one
+	// instant are handled in a random order.
+	stagger time.Duration
 	// respond returns the status and the Retry-After for a key. nil means that the status is 200.
 	respond func(key int) (int, time.Duration)
 	// redirect names the host that gets each key's second request, or is "".
@@ -102,10 +105,13 @@ func (n *node) download(seat *Seat, host string, key int) {
 }
 
 func (n *node) request(seat *Seat, host string, key int) (ok bool) {
+	s := n.sites[host]
+	delay := time.Duration(key+1) * s.stagger
+	time.Sleep(delay)
 	if allowed, _ := seat.Request(host); allowed != nil {
 		<-allowed
 	}
-	s, sent := n.sites[host], time.Now()
+	sent := time.Now()
 	status, retryAfter := http.StatusOK, time.Duration(0)
 	n.mu.Lock()
 	s.inFlight++
@@ -114,7 +120,7 @@ func (n *node) request(seat *Seat, host string, key int) (ok bool) {
 		status, retryAfter = s.respond(key)
 	}
 	n.mu.Unlock()
-	time.Sleep(s.latency)
+	time.Sleep(s.latency + delay)
 	n.mu.Lock()
 	s.inFlight--
 	n.mu.Unlock()
@@ -237,9 +243,10 @@ func TestRetryAfterPausesItsHost(t *testing.T) {
 	}
 }
 
+// The order of the responses changes the total time by minutes, so this test fixes it.
 func TestBrokenURLsDoNotStopTheirHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &site{latency: time.Millisecond, respond: func(key int) (int, time.Duration) {
+		s := &site{latency: time.Millisecond, stagger: time.Nanosecond, respond: func(key int) (int, time.Duration) {
 			if key%10 == 0 {
 				return http.StatusServiceUnavailable, 0
 			}
