@@ -12,7 +12,7 @@ jobs:
   # Together, these stages are make test-all.
   test-all:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
