@@ -243,7 +243,7 @@ func TestRetryAfterPausesItsHost(t *testing.T) {
 	}
 }
 
-// The order of the responses changes the total time by minutes, so this test fixes it.
+// The order of the responses changes the total time by minutes, so this test always uses the same one.
 func TestBrokenURLsDoNotStopTheirHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &site{latency: time.Millisecond, stagger: time.Nanosecond, respond: func(key int) (int, time.Duration) {
