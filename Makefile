@@ -16,8 +16,8 @@ BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
 comma   := ,
-# The releases whose package api/client must keep its names (0.10.0).
-API_BASES := a7d9f83ed20682279c8b8b9d94ae351a519ad340
+# The releases whose package api/client must keep its names (0.10.0 and 0.11.0).
+API_BASES := a7d9f83ed20682279c8b8b9d94ae351a519ad340 145482f03ae677989dd46e14ce3ee0aa31918402
 # Except in CI, the slower suites also work without npm.
 HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 # These programs come only from conda-forge. Without micromamba, their tests are skipped.

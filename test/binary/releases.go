@@ -26,6 +26,7 @@ var Releases = []Release{
 	{Version: "0.8.0", Commit: "818a0acf2bb51fbb592bbf1105236495d66822ed", Format: 5},
 	{Version: "0.9.0", Commit: "948c929937d78b61aa518509fde31757940c66c0", Format: 6},
 	{Version: "0.10.0", Commit: "a7d9f83ed20682279c8b8b9d94ae351a519ad340", Format: 7},
+	{Version: "0.11.0", Commit: "145482f03ae677989dd46e14ce3ee0aa31918402", Format: 8},
 }
 
 // LatestRelease returns the newest of Releases.

@@ -28,7 +28,7 @@ const (
 )
 
 // bucketHosts lists all of those hosts.
-var bucketHosts = []string{oldHost, expiringHost, newHost, secondHost, oldGatedHost, newGatedHost}
+var bucketHosts = []string{oldHost, expiringHost, newHost, secondHost, oldGatedHost, newGatedHost, WebHost}
 
 // The suffixes of the names of a job's buckets.
 const (
@@ -48,6 +48,9 @@ func newBuckets() *Buckets { return &Buckets{sink.New(sink.Options{Keep: 1 << 20
 // ServeHTTP implements http.Handler.
 func (b *Buckets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
+	case r.Host == WebHost:
+		b.serveWeb(w, r)
+		return
 	case r.Host == oldGatedHost && r.URL.Query().Has("events"):
 		servePings(w, r)
 		return

@@ -33,6 +33,8 @@ var inputFiles = map[string]string{
 	"in/preset.yaml": jobFile + "preset: migrate\n",
 	"in/aws.yaml":    jobFile + "filter: {patterns: aws, exclude: ['*'], include: ['*.log']}\n",
 
+	"in/keys-quoted": "\"a.jpg\"\n",
+
 	"in/gate":        "#!/bin/sh\n",
 	"in/rclone.conf": "[cloud]\ntype = b2\naccount = reader\nkey = not-a-secret-1\n",
 }
@@ -80,7 +82,7 @@ var (
 
 var commandLines = slices.Concat(importLines,
 	introducedIn("0.7.0", linesOf07), introducedIn("0.8.0", linesOf08), introducedIn("0.9.0", linesOf09),
-	introducedIn("0.10.0", linesOf010))
+	introducedIn("0.10.0", linesOf010), introducedIn("0.11.0", linesOf011))
 
 // importLines holds the uses of brigade import, which every release has.
 var importLines = []commandLine{
@@ -374,4 +376,16 @@ var linesOf010 = []commandLine{
 	{name: "star that matches nothing more", steps: commands("copy src/a.jpg* dst"), files: []string{"dst/a.jpg"}},
 	{name: "empty list of names", steps: commands("copy src dst --files-from -"), stdin: "\n", files: nothingIsCopied},
 	{name: "cat with patience", steps: commands("cat src/a.jpg --patience 1m --quiet"), stdout: true},
+}
+
+// linesOf011 holds the uses that release 0.11.0 added.
+var linesOf011 = []commandLine{
+	{name: "retry only failures", steps: commands("copy src/lib dst", "copy src/lib dst --retry-failed"),
+		between: map[string]string{"src/lib/new.txt": "new"}, files: libCopies},
+	{name: "quoted name in a list", steps: commands("copy src dst --files-from in/keys-quoted"),
+		files: []string{"dst/a.jpg"}},
+	{name: "optional names", steps: commands("copy src dst --files-from in/keys-some --set filter.keys_required=false"),
+		files: []string{"dst/a.jpg"}},
+	{name: "directory as a marker", steps: commands("copy src/lib dst --exclude-if-present core"), files: nothingIsCopied},
+	{name: "wildcard only for files", steps: commands("copy src/lib dst --exclude {co*}"), files: libCopies},
 }

@@ -147,7 +147,13 @@ func (o *opened) check() {
 	case "rules":
 		o.checkLearnedRules()
 	case "imports-back": // Everything else needs versitygw; see TestReleasedGoingBack.
-	case "users": // Everything else needs MinIO; see TestReleasedUsers.
+	case "users", "imports-removals": // Everything else needs MinIO; see TestReleasedUsers and TestReleasedRemovals.
+	case "links":
+		o.checkNodeLinks()
+	case "imports-links":
+		o.checkLocalLinks()
+	case "results":
+		o.checkResults()
 	case "guards":
 		o.withNodes(func(nodes []*Node) {
 			o.shows(nodes[0])

@@ -163,6 +163,8 @@ var scenarios = []scenario{
 	{"journal", 6, nodeJournal}, {"imports-journal", 6, localJournal},
 	{"protection", 6, nodeProtection}, {"imports-protection", 6, localProtection},
 	{"votes", 7, votes}, {"scans", 7, scans}, {"rules", 7, rules}, {"imports-back", 7, goingBack},
+	{"links", 8, nodeLinks}, {"imports-links", 8, localLinks}, {"results", 8, results},
+	{"imports-removals", 8, removals},
 }
 
 // record creates the archive and the trace of a scenario, if they do not exist yet.

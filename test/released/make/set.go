@@ -47,6 +47,7 @@ func secrets() []string {
 	return []string{
 		"BRIGADE_SRC_ACCESS_KEY=reader", "BRIGADE_SRC_SECRET_KEY=not-a-secret-1", "BRIGADE_DST_ACCESS_KEY=writer", "BRIGADE_DST_SECRET_KEY=not-a-secret-2",
 		"MAIL_PASSWORD=not-a-secret-3", "HOOK_SECRET=not-a-secret-4", "HOOK_URL=http://127.0.0.1:9/hook",
+		"WEB_TOKEN=" + released.WebToken,
 	}
 }
 

@@ -43,7 +43,7 @@ func users(s *set) error {
 	keys := driver.Credentials(released.ServerAccessKey, released.ServerSecretKey, "SRC", "DST")
 	s.program.Env = append(s.program.Env, keys...)
 	return errors.Join(s.local("migrate", released.ServerURL("old"), released.ServerURL("new"), "--users", "--yes"),
-		putAdmin(from, "set-user-status?accessKey=app&status=disabled", nil), s.addLocalStates())
+		callAdmin(from, http.MethodPut, "set-user-status?accessKey=app&status=disabled", nil), s.addLocalStates())
 }
 
 // addUser creates the user app, who can write through a group.
@@ -66,12 +66,12 @@ func addUser(server *servers.S3Server) error {
 	if err := archive.Close(); err != nil {
 		return err
 	}
-	return putAdmin(server, "import-iam", body.Bytes())
+	return callAdmin(server, http.MethodPut, "import-iam", body.Bytes())
 }
 
-// putAdmin sends a PUT request to MinIO's admin API.
-func putAdmin(server *servers.S3Server, call string, body []byte) error {
-	r, err := http.NewRequest(http.MethodPut, server.URL+"/minio/admin/v3/"+call, bytes.NewReader(body))
+// callAdmin sends a request to MinIO's admin API.
+func callAdmin(server *servers.S3Server, method, call string, body []byte) error {
+	r, err := http.NewRequest(method, server.URL+"/minio/admin/v3/"+call, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
