@@ -19,7 +19,7 @@ import (
 // DirVersion is the highest data directory version that this binary supports. A directory starts at
 // version 1, and becomes the feature level plus one whenever the level is raised. A binary that
 // cannot read the log therefore refuses to start.
-const DirVersion = 8
+const DirVersion = 9
 
 // Errors returned by OpenDir.
 var (

@@ -59,7 +59,7 @@ func TestOpenDirRefuses(t *testing.T) {
 		want          error
 		names         string
 	}{
-		"newer version":   {"version", "9\n", ErrNewerVersion, "version 9, but this binary supports up to 8"},
+		"newer version":   {"version", "10\n", ErrNewerVersion, "version 10, but this binary supports up to 9"},
 		"broken version":  {"version", "two\n", nil, "not a version number"},
 		"version zero":    {"version", "0\n", nil, "not a version number"},
 		"broken node ID":  {"node.json", "{", nil, "node.json"},

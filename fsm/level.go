@@ -12,7 +12,7 @@ import (
 
 // MaxLevel is the highest feature level that this version supports. Each level consists of the
 // commands, stored fields and Apply rules that one release added.
-const MaxLevel = 7
+const MaxLevel = 8
 
 // MinLevel is the feature level of the previous release. A node works only with peers that support
 // it, and a leader raises the state to it before it does anything else. Apply supports every level,

@@ -15,7 +15,7 @@ import (
 )
 
 // guideLevel is the feature level in the guide's example.
-const guideLevel = 6
+const guideLevel = 7
 
 // TestUpgrade upgrades a node of the release that has the guide's level, rolls it back, and upgrades
 // it again.
