@@ -50,8 +50,7 @@ type Member struct {
 	Name string `json:"name,omitempty"`
 	// Stopped is true if the node announced a graceful shutdown, so it is expected to return.
 	Stopped bool `json:"stopped,omitempty"`
-	// TakenOut is true if an operator's command stopped the node; see Node.MarkTakenOut. Releases up to
-	// 0.10.0 never set it.
+	// TakenOut is true if an operator's command stopped the node; see Node.MarkTakenOut.
 	TakenOut bool `json:"taken_out,omitempty"`
 	// Stopping is true from the moment the node begins to shut down until it starts again.
 	Stopping bool `json:"stopping,omitempty"`

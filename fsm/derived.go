@@ -14,7 +14,7 @@ type Derived struct {
 	Expired bool `json:"expired,omitempty" level:"2"`
 	// Generation is the generation that Job had when the derived job was made from it.
 	Generation uint64 `json:"generation,omitempty" level:"3"`
-	// Check is set for a repair that was submitted at RepairLevel or above.
+	// Check is set for a repair that was submitted at level 7 or above.
 	Check *CheckRun `json:"check,omitempty" level:"7"`
 }
 

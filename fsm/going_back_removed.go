@@ -23,14 +23,6 @@ type RemovedBuckets struct {
 	AtDestination []string `json:"at_destination,omitempty" level:"7"` // deleted at the destination
 }
 
-// AtLevel returns the lists if a feature level can store them, and otherwise empty ones.
-func (r RemovedBuckets) AtLevel(level int) RemovedBuckets {
-	if level < removalsLevel {
-		return RemovedBuckets{}
-	}
-	return r
-}
-
 func (r RemovedBuckets) clipped() RemovedBuckets {
 	return RemovedBuckets{clipNames(r.AtSource, MaxRemovedBuckets), clipNames(r.AtDestination, MaxRemovedBuckets)}
 }

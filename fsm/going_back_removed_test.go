@@ -20,15 +20,15 @@ func TestSwitchRecords(t *testing.T) {
 }
 
 func TestRemovalsNeedTheirLevel(t *testing.T) {
-	users := &Users{Revives: true, Shared: []byte("app"), Expiry: "soon"}
-	removed := RemovedBuckets{AtSource: []string{"b"}}
-	for _, level := range []int{removalsLevel - 1, removalsLevel} {
-		start := &StartBuckets{Users: users.AtLevel(level), Removed: removed.AtLevel(level)}
-		if _, err := EncodeAt(level, StartPass{Job: "back", Buckets: start}); err != nil {
-			t.Errorf("EncodeAt(%d) = %v, want nil", level, err)
-		}
-		if want := level == removalsLevel; start.Users.Revives != want || (start.Removed.AtSource != nil) != want {
-			t.Errorf("AtLevel(%d) = %+v, %+v; want the facts only from level %d", level, start.Users, start.Removed, removalsLevel)
+	for _, start := range []*StartBuckets{
+		{Users: &Users{Revives: true}}, {Users: &Users{Shared: []byte("app")}},
+		{Removed: RemovedBuckets{AtSource: []string{"b"}}},
+	} {
+		for _, level := range []int{removalsLevel - 1, removalsLevel} {
+			_, err := EncodeAt(level, StartPass{Job: "back", Buckets: start})
+			if want := level < removalsLevel; (err != nil) != want {
+				t.Errorf("EncodeAt(%d, %+v) = %v, want an error: %t", level, start, err, want)
+			}
 		}
 	}
 }

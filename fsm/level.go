@@ -17,7 +17,7 @@ const MaxLevel = 8
 // MinLevel is the feature level of the previous release. A node works only with peers that support
 // it, and a leader raises the state to it before it does anything else. Apply supports every level,
 // because the logs of all releases are replayed.
-const MinLevel = 6
+const MinLevel = 7
 
 // fieldTag is the struct tag that marks a field added after level 0, as in `level:"1"`.
 const fieldTag = "level"

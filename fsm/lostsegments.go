@@ -10,7 +10,7 @@ const SegmentLostClass = "segment lost"
 // listings cannot be used. It prevents an endless loop, as on a disk that corrupts everything it stores.
 const maxRelists = 3
 
-// WithoutKeyRanges returns c without the key ranges of its segments, which require level 2.
+// WithoutKeyRanges returns c without the key ranges of its segments.
 func (c AdvanceTask) WithoutKeyRanges() AdvanceTask {
 	bare := func(s *Segment) *Segment {
 		if s == nil {

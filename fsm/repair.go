@@ -5,9 +5,6 @@ import (
 	"slices"
 )
 
-// RepairLevel is the feature level from which a repair names its check.
-const RepairLevel = 7
-
 // CheckRun identifies the result of a verify job that a repair was made from. It is immutable.
 type CheckRun struct {
 	Job      string `json:"job,omitempty" level:"7"`

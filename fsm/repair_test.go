@@ -30,7 +30,7 @@ func TestNoteRepair(t *testing.T) {
 	}
 	given := func(s *scene) { repair = s.checkAndRepair() }
 	call := func(s *scene) result {
-		s.level = RepairLevel
+		s.level = 7
 		s.noteRepair(repair)
 		return result{s.jobs[s.other.ID].IsRepaired(), s.stored().isKnownToDiffer()}
 	}

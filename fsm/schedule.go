@@ -30,15 +30,6 @@ const zoneAloneLevel = 7
 // Repeats reports whether passes start automatically. Otherwise further passes start only on request.
 func (s Schedule) Repeats() bool { return s.Every != 0 || s.Cron != "" || s.UntilSettled }
 
-// Once returns the schedule of a derived job with a single pass. It keeps the zone of the timetables
-// if the given feature level allows that.
-func (s Schedule) Once(level int) Schedule {
-	if level < zoneAloneLevel {
-		return Schedule{}
-	}
-	return Schedule{Zone: s.Zone}
-}
-
 // check rejects a schedule that is contradictory or out of range. The proposer is responsible for
 // checking that a cron expression is valid and ever matches.
 func (s Schedule) check(level int) error {

@@ -182,12 +182,6 @@ func TestZoneWithoutCron(t *testing.T) {
 			t.Errorf("recurs() with the schedule %+v = %v, want %v", s, got, want)
 		}
 	}
-	nightly := Schedule{Cron: "0 2 * * *", Zone: "UTC"}
-	for level, want := range map[int]Schedule{6: {}, 7: {Zone: "UTC"}} {
-		if got := nightly.Once(level); got != want {
-			t.Errorf("Once(%d) = %+v, want %+v", level, got, want)
-		}
-	}
 }
 
 // TestNoRetryHidesAPassThatCouldNotBegin: the reason stays until the next pass.

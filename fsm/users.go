@@ -1,7 +1,5 @@
 package fsm
 
-import "strings"
-
 // The values of MigrationSpec.UsersRevoked. With "", a migration does not finish until one is chosen.
 const (
 	RevokedRestore = "restore" // install the rights that keys had before they lost write access
@@ -61,27 +59,6 @@ type Users struct {
 	// the latest installation. Only SetUsers changes them.
 	Pending []byte `json:"pending,omitempty" level:"4"`
 	Created []byte `json:"created,omitempty" level:"4"`
-}
-
-// AtLevel returns the record in the form that a feature level can store, which is nil below level 4.
-// u may be nil.
-func (u *Users) AtLevel(level int) *Users {
-	switch {
-	case u == nil || level < 4:
-		return nil
-	case level >= 7:
-		return u
-	}
-	older := *u
-	older.Revives, older.Shared = false, nil
-	if level >= 5 {
-		return &older
-	}
-	if u.Expiry != "" {
-		older.Left = strings.TrimPrefix(u.Left+"; "+u.Expiry, "; ")
-	}
-	older.NoAccess, older.RootKeys, older.Expiry = "", "", "" // Left and Problem name those keys too.
-	return &older
 }
 
 // CarriesUsers returns the job's MigrationSpec.Users, which applies only to a parent.

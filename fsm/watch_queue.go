@@ -53,9 +53,6 @@ type QueueChanges struct {
 	LastKey []byte `json:"last_key,omitempty" level:"7"`
 }
 
-// LastKeyLevel is the feature level of QueueChanges.LastKey.
-const LastKeyLevel = 7
-
 // TrimChanges removes the batches whose keys are settled, or have been copied to new batches.
 type TrimChanges struct {
 	Job     string        `json:"job,omitempty" level:"2"`

@@ -137,7 +137,7 @@ func (l *limitRig) set(limit sharedLimit, n int64) {
 func (l *limitRig) divergence() string {
 	sums := map[protocol.LimitID]int64{}
 	for name, n := range l.nodes {
-		uses := n.Shares(true)
+		uses := n.Shares()
 		if len(uses) == 0 {
 			return name + " has no task"
 		}

@@ -99,7 +99,7 @@ func (c *capRig) inUse() map[string]int64 {
 	defer c.mu.Unlock()
 	shares := map[string]int64{}
 	for name, n := range c.nodes {
-		for _, u := range n.Shares(false) {
+		for _, u := range n.Shares() {
 			shares[name] = u.Rate
 		}
 	}

@@ -248,7 +248,6 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		return nil
 	case passed != nil && job.IsParent():
 		listing := *cmp.Or(passed.Listing, &protocol.BucketListing{})
-		listing.Users, listing.Removed = listing.Users.AtLevel(state.Level()), listing.Removed.AtLevel(state.Level())
 		return ctl.parents.command(ctx, job, listing, stamp)
 	case passed != nil && job.State != fsm.Running:
 		return fsm.StartPass{

@@ -146,7 +146,7 @@ func (sv *syncServer) admit(req *protocol.SyncRequest) (s *session, lost []fsm.T
 // applyPoll updates the session from a new poll. It returns the tasks that were delivered to the
 // worker but are not running.
 func (sv *syncServer) applyPoll(s *session, req *protocol.SyncRequest) (lost []fsm.TaskEpoch) {
-	s.seq, s.level, s.slots, s.want = req.Seq, req.Level, req.Slots, req.Want
+	s.seq, s.slots, s.want = req.Seq, req.Slots, req.Want
 	s.memory = req.Memory
 	s.setOpened(req)
 	sv.progress.recordFlows(s, req)

@@ -87,7 +87,7 @@ func (sv *syncServer) respond(s *session, req *protocol.SyncRequest, resp *proto
 	}
 	sv.markSent(s, &a, yields)
 	a.Yield, a.Abandon = taskIDs(yields), sv.balancer.abandoned(yields)
-	a.Interrupt = sv.interrupter.among(s, yields)
+	a.Interrupt = sv.interrupter.among(yields)
 	sv.cfg.Machine.Read(func(state *fsm.State) { a.Paces = sv.balancer.paces(state, s.node) })
 	*resp = a
 	return true, nil

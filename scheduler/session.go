@@ -33,7 +33,6 @@ type session struct {
 	waiting bool   // whether that poll is still waiting for a response
 	leaving bool   // whether the process is shutting down and wants no more tasks
 	unheard bool   // the node held tasks when this leadership began, and has not polled since
-	level   int    // highest feature level that the node supports
 	slots   int
 	want    int
 	memory  int64 // see SyncRequest.Memory

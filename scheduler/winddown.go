@@ -19,9 +19,6 @@ const (
 	blockedWindDown = 3 * time.Second
 )
 
-// interruptLevel is the lowest level of a node that can be asked to interrupt a task.
-const interruptLevel = 7
-
 // interrupter asks tasks to stop at once. It is guarded by leadership.mu.
 type interrupter struct {
 	sessions sessionTable
@@ -50,10 +47,7 @@ func (in *interrupter) wasAsked(te fsm.TaskEpoch) bool {
 }
 
 // among returns the IDs of those yielding tasks of a node that are to be interrupted.
-func (in *interrupter) among(s *session, yields []fsm.TaskEpoch) []uint64 {
-	if s.level < interruptLevel {
-		return nil
-	}
+func (in *interrupter) among(yields []fsm.TaskEpoch) []uint64 {
 	return taskIDs(slices.DeleteFunc(slices.Clone(yields), func(te fsm.TaskEpoch) bool { return !in.wasAsked(te) }))
 }
 

@@ -23,8 +23,6 @@ type Finishing struct {
 	// Records holds all records of the pass, if they name every directory that the source had.
 	// Otherwise it is nil.
 	Records []Segment
-	// Resumable is set if the task may advance before its end.
-	Resumable bool
 	// Notes is the Advance.Notes of the task's latest advance. NotesLost is set if that list cannot
 	// be read.
 	Notes     []Segment
@@ -78,13 +76,10 @@ func (t *taskRun) newFinisher() *finish.Task {
 		List: func(from string) *listing.Joiner { return t.newJoiner(store.ListOptions{From: from, Whole: true}) },
 		Checkpoints: &finish.Checkpoints{
 			From: t.task.From, Notes: in.Notes, NotesLost: in.NotesLost,
-			Spool: t.engine.Spool, Now: t.engine.Now, Every: advanceEvery,
+			Spool: t.engine.Spool, Now: t.engine.Now, Every: advanceEvery, Commit: t.advanceFinishing,
 		},
 	}
 	f.AccessTimes = keep.AccessTimes
-	if in.Resumable {
-		f.Checkpoints.Commit = t.advanceFinishing
-	}
 	return f
 }
 

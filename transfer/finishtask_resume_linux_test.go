@@ -22,7 +22,6 @@ import (
 func (f *finishBench) savesAtEveryKey() {
 	var looks atomic.Int64
 	f.n.Now = func() time.Time { return time.Now().Add(time.Duration(looks.Add(1)) * advanceEvery) }
-	f.task.Finishing.Resumable = true
 }
 
 // watchedDirs is a destination that calls a function before it opens a directory.

@@ -41,7 +41,6 @@ func newWindowBench(t *testing.T, src *memstore.Store) *windowBench {
 }
 
 func (w *windowBench) Stopping() <-chan struct{} { return w.stop }
-func (w *windowBench) KeepsCheckpoints() bool    { return true }
 
 func (w *windowBench) CheckpointUpload(_ context.Context, _, _ string, c *Checkpoint) error {
 	w.latest = c

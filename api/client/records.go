@@ -306,7 +306,7 @@ func (c *Client) Records(ctx context.Context, id, from string, limit int) (*Reco
 }
 
 // HistoryRecords returns a page of the records of histories that a job has from any pass or change. A key
-// can occur several times, in any order. A node of release 0.10.0 returns a page of Records instead.
+// can occur several times, in any order.
 func (c *Client) HistoryRecords(ctx context.Context, id, from string, limit int) (*RecordList, error) {
 	return get[RecordList](ctx, c, pagePath(id, "records", from, limit)+"&histories=true")
 }

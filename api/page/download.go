@@ -199,7 +199,7 @@ func (p *Page) writeReport(r *http.Request, who *visitor, w io.Writer) error {
 			page["missing"] = missing
 		}
 		var events client.Timeline
-		if p.get(r, who, jobPath(r.PathValue("id"))+"/timeline", &events) == nil { // An older leader serves none.
+		if p.get(r, who, jobPath(r.PathValue("id"))+"/timeline", &events) == nil { // The records are complete without it.
 			page["timeline"] = events.Events
 		}
 		enc := json.NewEncoder(w)

@@ -48,15 +48,7 @@ func (a *Env) InstallUsers(ctx context.Context, host Host, j *fsm.Job, children 
 	defer closeStores()
 	return users.Install(ctx, cfg, func(u fsm.Users) error {
 		u.Attempt = j.Attempt.Began
-		command := fsm.SetUsers{Job: j.ID, Nonce: j.Nonce, Revision: j.Revision, Users: u}
-		err := propose(ctx, command)
-		for _, level := range []int{5, 4} {
-			if errors.Is(err, fsm.ErrLevel) { // The cluster is being upgraded.
-				command.Users = *u.AtLevel(level)
-				err = propose(ctx, command)
-			}
-		}
-		return err
+		return propose(ctx, fsm.SetUsers{Job: j.ID, Nonce: j.Nonce, Revision: j.Revision, Users: u})
 	})
 }
 

@@ -179,7 +179,7 @@ func (in *intake) lastKey(lines []batchLine) []byte {
 	wanted := false
 	in.Machine.Read(func(s *fsm.State) {
 		job := s.Job(in.id)
-		wanted = s.Level() >= fsm.LastKeyLevel && job != nil && job.Cutover().Stopped != 0
+		wanted = job != nil && job.Cutover().Stopped != 0
 	})
 	if !wanted || len(lines) == 0 {
 		return nil

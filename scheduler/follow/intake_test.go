@@ -9,12 +9,11 @@ import (
 func TestChangesNameTheirLastKeyOnlyInACutover(t *testing.T) {
 	nonce := make([]byte, 16)
 	for _, c := range []struct {
-		level   int
 		stopped bool
 		want    string
-	}{{fsm.LastKeyLevel, true, "b/last"}, {fsm.LastKeyLevel, false, ""}, {fsm.LastKeyLevel - 1, true, ""}} {
+	}{{true, "b/last"}, {false, ""}} {
 		cmds := []fsm.Command{
-			fsm.RaiseLevel{Level: c.level},
+			fsm.RaiseLevel{Level: fsm.MinLevel},
 			fsm.SubmitJob{ID: "j", Nonce: nonce, Kind: fsm.TypeCopy, Spec: []byte(`{}`), Limits: drainingJob().Limits},
 		}
 		if c.stopped {

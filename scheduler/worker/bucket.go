@@ -10,10 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
-// bucketLevel is the lowest feature level at which a job can have a bucket to set up. The response to
-// a poll reports the level from before the poll began to wait, which may be lower.
-const bucketLevel = 2
-
 // errBucketLost ends the setup of a bucket that another node may have taken over. It is not a
 // failure: the leader asks again if work remains.
 var errBucketLost = errors.New("the setup of the bucket was superseded")
@@ -50,7 +46,7 @@ func (w *Worker) setUpBucket(ctx context.Context, p *protocol.PreflightTask) pro
 // commitBucket sends cmd until a leader responds. A repetition of a command that was applied is
 // rejected as outdated, and the next attempt continues from the stored state.
 func (w *Worker) commitBucket(ctx context.Context, cmd fsm.SetBucket) (uint64, error) {
-	level := max(int(w.level.Load()), bucketLevel)
+	level := int(w.level.Load())
 	cmd.Bucket = cmd.Bucket.At(level)
 	data, err := fsm.EncodeAt(level, cmd)
 	if err != nil {

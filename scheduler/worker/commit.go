@@ -31,33 +31,12 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 	if cmd.Notes, err = t.joinNotes(ctx, a.Notes); err != nil {
 		return false, err
 	}
-	if t.w.level.Load() < 1 {
-		cmd.Newest = 0
-	}
-	if t.w.level.Load() < 2 {
-		cmd = cmd.WithoutKeyRanges()
-		cmd.Counts = cmd.Counts.WithoutLines()
-		cmd.Counts.EmptyDirs, cmd.Unordered = 0, false
-	}
-	if t.w.level.Load() < 3 {
-		cmd.Counts.Kept, cmd.Counts.ExtraNew, cmd.Lost = 0, 0, nil
-	} else if t.created != nil {
+	if t.created != nil {
 		if id, err := t.created.Identity(ctx); err == nil && id.Inode != 0 {
 			cmd.Directory = fmt.Sprintf("%d/%d", id.Inode, id.Born)
 		}
 	}
-	if t.w.level.Load() < 4 {
-		cmd.Folders, cmd.Unanswered = nil, nil
-		cmd.Lost, cmd.Replaced, cmd.Unread = addedLosses(cmd.Lost, cmd.Replaced), nil, false
-		cmd.Counts.Moved, cmd.Counts.Stayed = cmd.Counts.Moved+cmd.Counts.Stayed, 0
-	}
-	if t.w.level.Load() < 5 {
-		cmd.Counts.OwnToDelete, cmd.Counts.OwnDeleted = 0, 0
-	}
-	if t.w.level.Load() < 6 {
-		cmd.Snapshots = ""
-	}
-	if t.w.level.Load() < 7 {
+	if t.w.level.Load() < 7 { // A leader of release 0.11.0 may still be at level 6.
 		cmd.Counts.Revived = 0
 	}
 	if !t.Relists() {
@@ -100,29 +79,13 @@ func (t *leasedTask) KeepAhead(ctx context.Context, a transfer.Advance) error {
 	return nil
 }
 
-// addedLosses returns the counts in lost, less those in replaced, as far as they stay positive.
-func addedLosses(lost, replaced map[string]int64) map[string]int64 {
-	added := map[string]int64{}
-	for kind, n := range lost {
-		if n > replaced[kind] {
-			added[kind] = n - replaced[kind]
-		}
-	}
-	if len(added) == 0 {
-		return nil // Even an empty map needs level 3.
-	}
-	return added
-}
-
 // joinAudit returns the audit segment of an advance, or a manifest if it has several, because its
 // command has room for one.
 func (t *leasedTask) joinAudit(ctx context.Context, a transfer.Advance) (*fsm.Segment, error) {
 	var segments []fsm.Segment
 	for _, s := range append([]transfer.Segment{*a.Audit}, a.Overflow...) {
 		stored := protocol.StateSegment(&s)
-		if t.w.level.Load() >= 4 {
-			stored.Totals = s.Totals
-		}
+		stored.Totals = s.Totals
 		segments = append(segments, *stored)
 	}
 	if len(segments) == 1 {
@@ -143,9 +106,6 @@ func (t *leasedTask) OpenUpload(ctx context.Context, u transfer.Upload) error {
 	cmd := fsm.OpenUpload{Task: t.lease.Task, Epoch: t.lease.Epoch, Key: []byte(u.Key), ID: u.ID, Version: u.Version, Part: u.PartSize}
 	return t.commitUpload(ctx, "open", u.Key, cmd)
 }
-
-// KeepsCheckpoints implements transfer.CheckpointCommitter.
-func (t *leasedTask) KeepsCheckpoints() bool { return t.w.level.Load() >= 1 }
 
 // KeepsDeadLinks implements transfer.DeadLinkCommitter.
 func (t *leasedTask) KeepsDeadLinks() bool { return t.w.level.Load() >= 7 }

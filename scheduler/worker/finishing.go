@@ -11,7 +11,7 @@ import (
 
 // finishing returns the inputs of a FinishTask. The task can do without those that cannot be read.
 func (t *leasedTask) finishing(ctx context.Context) transfer.Finishing {
-	in := transfer.Finishing{Resumable: t.w.level.Load() >= 6}
+	var in transfer.Finishing
 	in.Records, _ = t.leaves(ctx, t.job.Audit)
 	if notes := t.job.FinishNotes; notes != nil && len(t.task.From) > 0 {
 		var err error

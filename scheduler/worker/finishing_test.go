@@ -10,12 +10,10 @@ import (
 func TestFinishingReturnsTheNotesOfTheLatestAdvance(t *testing.T) {
 	spool := segmentSpool{}
 	task := &leasedTask{w: &Worker{cfg: Config{Spool: spool}}}
-	task.w.level.Store(5)
-	if in := task.finishing(t.Context()); in.Resumable || in.NotesLost {
-		t.Errorf("finishing() = %+v for a new task at level 5, want it neither resumable nor with lost notes", in)
+	if in := task.finishing(t.Context()); in.NotesLost {
+		t.Errorf("finishing() = %+v for a new task, want no lost notes", in)
 	}
 
-	task.w.level.Store(6)
 	notes := []transfer.Segment{{Name: [32]byte{1}, Lines: 2}, {Name: [32]byte{3}, Lines: 4}}
 	var err error
 	if task.job.FinishNotes, err = task.joinNotes(t.Context(), notes); err != nil {
@@ -25,8 +23,8 @@ func TestFinishingReturnsTheNotesOfTheLatestAdvance(t *testing.T) {
 		t.Errorf("finishing() = %+v for a task that has not advanced, want it to ignore an earlier task's notes", in)
 	}
 	task.task.From = []byte("a")
-	if in := task.finishing(t.Context()); !in.Resumable || in.NotesLost || !slices.Equal(in.Notes, notes) {
-		t.Errorf("finishing() = %+v, want it resumable with the notes %+v", in, notes)
+	if in := task.finishing(t.Context()); in.NotesLost || !slices.Equal(in.Notes, notes) {
+		t.Errorf("finishing() = %+v, want the notes %+v", in, notes)
 	}
 
 	clear(spool)

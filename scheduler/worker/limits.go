@@ -107,17 +107,14 @@ func (l *jobLimits) set(shares []protocol.Share) {
 	}
 }
 
-// Shares returns the limit shares that the worker is applying, and how much of each it has used. If
-// all is false, it returns only the jobs' bandwidth shares, which leaders at every level
-// understand.
-func (w *Worker) Shares(all bool) (uses []protocol.ShareUse) {
+// Shares returns the limit shares that the worker is applying, and how much of each it has used.
+func (w *Worker) Shares() (uses []protocol.ShareUse) {
 	l := w.limits
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for id, h := range l.held {
-		if all || id.Of == "" {
-			uses = append(uses, protocol.ShareUse{Share: protocol.Share{Job: id.Job, Of: id.Of, Rate: h.limiter.Rate()}, Used: h.limiter.Used()})
-		}
+		share := protocol.Share{Job: id.Job, Of: id.Of, Rate: h.limiter.Rate()}
+		uses = append(uses, protocol.ShareUse{Share: share, Used: h.limiter.Used()})
 	}
 	return uses
 }

@@ -38,7 +38,7 @@ func (w *Worker) run(ctx context.Context, t *leasedTask) {
 		w.cfg.Logger.Debug("task started", "job", t.job.ID, "task", t.lease.Task)
 		err = w.runEngine(ctx, job, t)
 	}
-	if side := job.Order.Side(err); side != "" && w.level.Load() >= 2 {
+	if side := job.Order.Side(err); side != "" {
 		err = &store.Error{Op: "list", Class: orderClasses[side], Err: fmt.Errorf("the %s lists keys out of order", side)}
 	}
 	if errors.Is(err, transfer.ErrOtherFiles) {

@@ -282,7 +282,7 @@ func (w *Worker) poll(parent context.Context) (protocol.SyncResponse, error) {
 	req.Speeds = w.windows.speeds(w.tasks, w.cfg.Clock.Monotonic())
 	w.mu.Unlock()
 	req.Busy = len(req.Running)
-	req.Shares = w.Shares(w.level.Load() >= 1)
+	req.Shares = w.Shares()
 	w.describeEngine(&req)
 	req.Flows = w.jobs.flows()
 	for _, f := range w.feeds {

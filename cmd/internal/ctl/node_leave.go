@@ -49,7 +49,7 @@ supervisor instead, then run "brigade node rm" on another node.`,
 		func(ctx context.Context, c *client.Client) (string, error) {
 			a, opts := &app{Env: env}, client.LeaveOptions{Force: force, Detach: true}
 			err := a.leave(ctx, c, opts)
-			if hasCode(err, client.CodeSingleDisk) { // Earlier releases would reject the option.
+			if hasCode(err, client.CodeSingleDisk) {
 				if err := a.confirmSingleDisk(cmd, yes, err); err != nil {
 					return "", err
 				}

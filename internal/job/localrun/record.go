@@ -192,7 +192,7 @@ func (rn *Runner) accountForMoves(
 	rn.afterMove.Store(slices.ContainsFunc(movers, func(m moved.Mover) bool {
 		return m.BringsTo(&ends.Destination) && m.Source.Overlaps(&ends.Source)
 	}))
-	a := moved.Accounting{Spool: v.Spool, Flags: job.LocalFlags(rn.opts.StateDir), Job: j, Level: fsm.MaxLevel}
+	a := moved.Accounting{Spool: v.Spool, Flags: job.LocalFlags(rn.opts.StateDir), Job: j}
 	return a.Account(ctx, work, ends, movers)
 }
 

@@ -106,7 +106,6 @@ type Accounting struct {
 	// Flags holds the flags with which ctl finds the records; see job.LocalFlags.
 	Flags []string
 	Job   *fsm.Job // needs only its Type, Spec and Owner
-	Level int      // the feature level of the job's state
 }
 
 // Account makes a job with the given ends aware of the objects that the movers have moved.
@@ -154,7 +153,7 @@ func (a Accounting) protect(work *transfer.Job, ends *fsm.Ends, moved *set) {
 	if work.Deletes != nil {
 		work.Deletes.Moved = moved.keepReason
 	}
-	if a.Level >= 5 && work.Type == transfer.TypeCopy {
+	if work.Type == transfer.TypeCopy {
 		cameFromSource := func(m Mover) bool { return m.CameFrom(&ends.Source) }
 		seen := &sightings{set: moved, mirrors: migrates || slices.ContainsFunc(moved.movers, cameFromSource)}
 		if a.Job.IsFollower() {

@@ -29,7 +29,7 @@ type past struct {
 var movedAt = time.Unix(100, 0)
 
 func newPast(changes ...func(*past)) *past {
-	h := &past{Accounting: Accounting{Spool: memorySpool{}, Job: &fsm.Job{}, Level: 5}}
+	h := &past{Accounting: Accounting{Spool: memorySpool{}, Job: &fsm.Job{}}}
 	h.source = &sourceStore{order: store.OrderBytes, err: &store.Error{Class: store.NotFound}}
 	h.ends = fsm.Ends{Source: located("from/"), Destination: located("to/")}
 	h.work.Type, h.work.Source, h.work.Deletes = transfer.TypeCopy, h.source, &transfer.Deletes{}
@@ -133,7 +133,6 @@ func TestAccount(t *testing.T) {
 		"moved onward":              {changes{onward}, "k", "kept left only"},
 		"another key's departure":   {changes{onward}, "a", ""},
 		"onward, and back":          {changes{onward, moveOf("k", "x/", "to/", later.Add(time.Minute))}, "k", protected},
-		"onward, at an older level": {changes{onward, func(h *past) { h.Level = 4 }}, "k", protected},
 		"onward, in a copied entry": {changes{onward, lastWriter(func(w *fsm.Writer) { w.Origin = "x" })}, "k", protected},
 		"onward, but released":      {changes{onward, lastWriter(func(w *fsm.Writer) { w.Moves = false })}, "k", protected},
 		"onward, on another server": {changes{onward, lastWriter(func(w *fsm.Writer) { w.Source.Server = "x" })}, "k", protected},

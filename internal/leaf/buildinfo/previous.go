@@ -8,7 +8,7 @@ import (
 )
 
 // Previous is the oldest release whose nodes can run in one cluster with this version's.
-const Previous = "0.10.0"
+const Previous = "0.11.0"
 
 // IsTooOld reports whether a node's version precedes Previous. A version that cannot be parsed
 // belongs to no release, so the result is false, and the node's feature level decides when it joins.

@@ -8,7 +8,7 @@ import (
 
 func TestIsTooOld(t *testing.T) {
 	for version, want := range map[string]bool{
-		"0.4.0": true, "0.9.0": true, "0.9.0+948c929937d7": true, "0.9.12": true,
+		"0.4.0": true, "0.9.0": true, "0.9.0+948c929937d7": true, "0.10.0": true,
 		Previous: false, Previous + "+a7d9f83ed206": false, "1.0.0": false, "0.100.0": false,
 		"": false, "devel": false,
 	} {

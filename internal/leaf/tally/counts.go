@@ -233,12 +233,6 @@ func (c Counts) Beyond(d Counts) Counts {
 	return c
 }
 
-// WithoutLines returns c without the line counts of a key list, which require state level 2.
-func (c Counts) WithoutLines() Counts {
-	c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued = 0, 0, 0, 0, 0
-	return c
-}
-
 // Within reports whether every counter is in the range [low, high].
 func (c Counts) Within(low, high int64) bool {
 	for _, n := range []int64{

@@ -34,7 +34,7 @@ func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted cli
 	if err != nil {
 		return cmd, err
 	}
-	if check != nil && svc.clusterLevel() >= fsm.RepairLevel {
+	if check != nil {
 		cmd.Derived.Check = &fsm.CheckRun{Job: check.ID, Nonce: check.Nonce, Finished: check.Finished}
 	}
 	return cmd, nil
@@ -53,7 +53,8 @@ func (svc *Service) derive(ctx context.Context, base *fsm.Job, nonce []byte, cha
 	if err != nil {
 		return fsm.SubmitJob{}, err
 	}
-	spec.Schedule, spec.Watch, spec.StopAfter = spec.Schedule.Once(svc.clusterLevel()), fsm.WatchSpec{}, fsm.StopAfter{}
+	spec.Schedule = fsm.Schedule{Zone: spec.Schedule.Zone} // The timetables still need it.
+	spec.Watch, spec.StopAfter = fsm.WatchSpec{}, fsm.StopAfter{}
 	if err := change(&spec); err != nil {
 		return fsm.SubmitJob{}, err
 	}

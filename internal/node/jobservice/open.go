@@ -101,9 +101,6 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 		}
 	}
 	o.Work.Traffic = svc.Rates.Track(j, o.Sides)
-	if o.Work.Deletes != nil && svc.clusterLevel() < 3 {
-		o.Work.Deletes.Others = svc.guardWithoutRecords(j)
-	}
 	svc.Env.FindMoves(ctx, around.Directories, j, o.Preflight.Ends)
 	o.Preflight.Ends.RetiredInode = svc.Env.FindRetired(ctx, around.Retired, &o.Preflight.Ends.Source)
 	job.FindSourceAliases(ctx, around.Sources, o.Preflight.Ends)
@@ -116,14 +113,7 @@ func (svc *Service) accountForMoves(ctx context.Context, j *fsm.Job, work *trans
 	if !moved.Concerns(work) {
 		return nil
 	}
-	return moved.Accounting{Spool: svc.Spool, Job: j, Level: svc.clusterLevel()}.Account(ctx, work, ends, movers)
-}
-
-// clusterLevel returns the cluster's feature level. Machine.Level is that of the node's own log, which
-// a stateless node lacks.
-func (svc *Service) clusterLevel() (level int) {
-	svc.Machine.Read(func(s *fsm.State) { level = s.Level() })
-	return level
+	return moved.Accounting{Spool: svc.Spool, Job: j}.Account(ctx, work, ends, movers)
 }
 
 // opposesMove returns the reason why the job id must not move objects between ends, or "". Finished
@@ -146,8 +136,7 @@ func (svc *Service) opposesMove(id string, ends *fsm.Ends) string {
 // guardTTL is how long the result of guardWithoutRecords is cached.
 const guardTTL = time.Second
 
-// guardWithoutRecords replaces fsm.Job.Guard in a plan, and while a leader of the previous release
-// keeps the level too low for the records of destinations. It returns a function like fsm.Guard.KeepReason.
+// guardWithoutRecords replaces fsm.Job.Guard in a plan. It returns a function like fsm.Guard.KeepReason.
 func (svc *Service) guardWithoutRecords(j *fsm.Job) func(key string) string {
 	var mu sync.Mutex
 	var guard *fsm.Guard
@@ -177,7 +166,7 @@ func (svc *Service) guardWithoutRecords(j *fsm.Job) func(key string) string {
 
 // yieldsDestination reports whether a job may let others delete at its destination although it still exists.
 func yieldsDestination(s *fsm.State, j *fsm.Job) bool {
-	return s.Level() >= 5 && (j.Limits.Move || s.Job(j.Root()).Cutover().Ready != 0)
+	return j.Limits.Move || s.Job(j.Root()).Cutover().Ready != 0
 }
 
 // errMustReopen means that an edit cannot be applied to stores that are already open.

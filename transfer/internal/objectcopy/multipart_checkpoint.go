@@ -88,10 +88,8 @@ type checkpointer struct {
 
 // checkpointCommitter returns Env.Uploads if it supports checkpoints, and nil otherwise.
 func (m *multipart) checkpointCommitter() uploadstate.Checkpointer {
-	if l, ok := m.Uploads.(uploadstate.Checkpointer); ok && l.KeepsCheckpoints() {
-		return l
-	}
-	return nil
+	l, _ := m.Uploads.(uploadstate.Checkpointer)
+	return l
 }
 
 // newCheckpointer returns a checkpointer for the upload. It returns nil if checkpoints are

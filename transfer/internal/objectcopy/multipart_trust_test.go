@@ -64,8 +64,6 @@ type sceneCheckpoints struct {
 	uploadstate.Checkpointer
 }
 
-func (sceneCheckpoints) KeepsCheckpoints() bool { return true }
-
 func TestMayResume(t *testing.T) {
 	bySize := given(verifyBy("size"), theSrc.isFile)
 	otherCtime := func(m *multipart) { m.source.ctime = hour(-2) }

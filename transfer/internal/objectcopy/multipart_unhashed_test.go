@@ -45,8 +45,6 @@ func (b *unhashedBench) Get(_ context.Context, name [32]byte) ([]byte, error) {
 	return b.segments[name], nil
 }
 
-func (b *unhashedBench) KeepsCheckpoints() bool { return true }
-
 func (b *unhashedBench) CheckpointUpload(_ context.Context, _, _ string, c *uploadstate.Checkpoint) error {
 	b.checkpoint = c
 	return nil

@@ -73,9 +73,6 @@ type Recorder interface {
 
 // Checkpointer is a Recorder that keeps checkpoints of uploads for the task's next owner.
 type Checkpointer interface {
-	// KeepsCheckpoints returns false while the cluster has nodes that support neither checkpoints
-	// nor PartsResult.ChangeTime.
-	KeepsCheckpoints() bool
 	// CheckpointUpload replaces the task's checkpoint of an open upload; nil removes it.
 	CheckpointUpload(ctx context.Context, key, id string, c *Checkpoint) error
 }
