@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -8,7 +9,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 )
 
@@ -58,11 +58,11 @@ func YAMLValues(text string) (values []YAMLValue, badLine int) {
 		}
 		return 1
 	}
-	tokens := lexer.Tokenize(text)
+	tokens := tokenize(text)
 	if len(tokens) > maxTokens {
 		return nil, tokens[maxTokens].Position.Line
 	}
-	if err := checkDepth("", tokens); err != nil {
+	if err := cmp.Or(checkDepth("", tokens), checkKeyLengths("", tokens)); err != nil {
 		return nil, lineOf(err)
 	}
 	file, err := parser.Parse(tokens, 0)

@@ -21,6 +21,9 @@ const (
 	maxDepth  = 32     // nesting levels; job files need three
 	maxKeys   = 200    // more than any supported file needs
 	maxTokens = 50_000 // more than the largest allowed pattern lists need
+	// maxPathBytes limits the paths of the parser's nodes, each of which has a copy of the keys above it. The
+	// estimate counts all earlier keys for each token.
+	maxPathBytes = 128 << 20
 )
 
 // readYAML parses a single YAML document whose root is a mapping.
@@ -64,11 +67,14 @@ func parseYAML(name string, data []byte) (file *ast.File, err error) {
 			file, err = nil, syntaxError(name, fmt.Errorf("%v", r))
 		}
 	}()
-	tokens := lexer.Tokenize(string(data))
+	tokens := tokenize(string(data))
 	if err := checkDepth(name, tokens); err != nil {
 		return nil, err
 	}
 	tokens, over := limitTokens(name, tokens)
+	if err := checkKeyLengths(name, tokens); err != nil {
+		return nil, err
+	}
 	if file, err = parser.Parse(tokens, 0); err != nil && over == nil {
 		err = syntaxError(name, err)
 	}
@@ -76,6 +82,37 @@ func parseYAML(name string, data []byte) (file *ast.File, err error) {
 		err = over
 	}
 	return file, err
+}
+
+// tokenize returns the tokens of text, or of a part of it that already has more than maxTokens. The lexer
+// needs 200 bytes for each token and cannot be stopped, so it gets ever longer parts.
+func tokenize(text string) token.Tokens {
+	const step = 64 << 10
+	for end := step; end < len(text); end += step {
+		if tokens := lexer.Tokenize(text[:end]); len(tokens) > maxTokens {
+			return tokens
+		}
+	}
+	return lexer.Tokenize(text)
+}
+
+// checkKeyLengths rejects input whose paths could exceed maxPathBytes.
+func checkKeyLengths(name string, tokens token.Tokens) error {
+	keyBytes, pathBytes, previous := 0, 0, ""
+	for _, t := range tokens {
+		if t.Type == token.MappingValueType {
+			keyBytes += len(previous)
+		}
+		if t.Type != token.CommentType {
+			previous = t.Value
+		}
+		pathBytes += keyBytes
+		if pathBytes > maxPathBytes {
+			at := position{origin: name, line: t.Position.Line, column: t.Position.Column}
+			return at.fail("", &problem{"the keys are too long for a file of this size", ""})
+		}
+	}
+	return nil
 }
 
 // limitTokens drops the tokens after the first maxKeys keys. No valid file has that many, so the

@@ -2,6 +2,7 @@ package conf
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -37,5 +38,41 @@ func TestLargeFilesAreRefusedUnparsed(t *testing.T) {
 	many := "source: /a\ndestination: /b\n" // mappings of either are wanted; it is the count that passes
 	if _, err := Parse("job", []byte(repeat("# remark %d\n", 100<<10)+many)); err == nil || strings.Contains(err.Error(), "more than") {
 		t.Errorf("Parse() of a file with many comments: error = %v, want an error other than a size limit", err)
+	}
+}
+
+// The bound covers all allocations, so the memory that is in use at one time is far lower.
+func TestRejectedFilesCostLittleMemory(t *testing.T) {
+	const size, maxAllocated = 1_000_000, 80 << 20
+	fill := func(text string) string { return strings.Repeat(text, size/len(text)) }
+	var indented strings.Builder
+	for depth := 0; indented.Len() < size; depth++ {
+		indented.WriteString(strings.Repeat(" ", depth) + "a:\n")
+	}
+	for name, text := range map[string]string{
+		"brackets": fill("["), "braces": fill("{"), "dashes": fill("- "), "blocks": indented.String(),
+		"flat": fill("[],"), "keys": fill("a: "), "comments": fill("#\n"), "documents": fill("---\n"),
+		"anchors": fill("&a "), "reserved": fill("@"), "quotes": fill(`"" `),
+		"late":     strings.Repeat(" ", 200_000) + strings.Repeat("[", 800_000),
+		"long key": strings.Repeat("k", 100_000) + ": [" + strings.Repeat("a,", 20_000) + "a]",
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := Parse("job", []byte(text))
+		runtime.ReadMemStats(&after)
+		if got := after.TotalAlloc - before.TotalAlloc; err == nil || got > maxAllocated {
+			t.Errorf("Parse(%s) = %.80v after allocating %d MiB, want an error within %d MiB", name, err, got>>20, maxAllocated>>20)
+		}
+	}
+}
+
+// The parts that tokenize examines may end inside a string.
+func TestLongStringsAreNotTokens(t *testing.T) {
+	long := strings.Repeat("[,", 100_000)
+	for _, value := range []string{`"` + long + `"`, "'" + long + "'", "|-\n  " + long} {
+		root, err := readYAML("job", []byte("key: "+value))
+		if err != nil || root.fields[0].val.text != long {
+			t.Errorf("readYAML(%.10s...) = %.80v, want the whole string", value, err)
+		}
 	}
 }
