@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // MaxFile is the maximum size of a job file in bytes.
@@ -111,7 +111,7 @@ func New(origin string) *Job {
 // Load reads the named job file. It reads at most MaxFile+1 bytes, which is enough for Parse to
 // detect an oversized file.
 func Load(name string) ([]byte, error) {
-	f, err := os.Open(name)
+	f, err := fsutil.OpenInput(name)
 	if err != nil {
 		return nil, fmt.Errorf("job file %s: %w", name, errors.Unwrap(err))
 	}

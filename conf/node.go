@@ -3,10 +3,10 @@ package conf
 import (
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
@@ -23,7 +23,7 @@ type NodeValue struct {
 // "peer-port" or "peer_port", to a value or a list. ReadNode returns the values in command-line
 // form, with lists joined by commas.
 func ReadNode(name string, flags []string) (map[string]NodeValue, error) {
-	f, err := os.Open(name)
+	f, err := fsutil.OpenInput(name)
 	if err != nil {
 		return nil, fmt.Errorf("open configuration: %w", err)
 	}

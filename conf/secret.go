@@ -108,7 +108,7 @@ var (
 const nameWithheld = "the name is not shown because it may be the secret itself"
 
 func readSecretFile(path string) ([]byte, error) {
-	f, err := os.Open(path)
+	f, err := fsutil.OpenInput(path)
 	if err != nil && generatedKey.MatchString(path) {
 		return nil, fmt.Errorf("open secret: %w; %s", errors.Unwrap(err), nameWithheld)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/snapshot"
 )
 
@@ -178,7 +179,7 @@ func sealerFor(needed []string, keyFile string) (*keyring.Sealer, error) {
 
 // readFile calls read with the content of a file, and adds the file's name to errors about it.
 func readFile(path string, read func(io.Reader) (*snapshot.Summary, error)) (*snapshot.Summary, error) {
-	f, err := os.Open(path)
+	f, err := fsutil.OpenInput(path)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/conf/ossimport"
 	"github.com/bucketbrigade/brigade/conf/osstransfer"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -78,7 +79,7 @@ func readLegacy(name string, data []byte) (*conf.Foreign, error) {
 
 // firstListedPath returns the first path in a list of files.
 func firstListedPath(list string) (string, error) {
-	f, err := os.Open(list)
+	f, err := fsutil.OpenInput(list)
 	if err != nil {
 		return "", err
 	}

@@ -7,6 +7,8 @@ import (
 	"os"
 
 	"github.com/dustin/go-humanize"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // maxNamesFile is the maximum size in bytes of a file for --files-from, which is held in memory.
@@ -55,9 +57,9 @@ func (in *inputFiles) contents(path string, limit int64) ([]byte, error) {
 	if data, ok := in.streams[path]; ok {
 		return data, nil
 	}
-	r := in.stdin()
+	r := fsutil.Interruptible(in.stdin())
 	if path != "-" {
-		f, err := os.Open(path)
+		f, err := fsutil.OpenInput(path)
 		if err != nil {
 			return nil, err
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -144,7 +145,7 @@ func askSecrets(env *Env, flags []remoteFlag) error {
 		}
 		return err
 	}
-	data, err := io.ReadAll(io.LimitReader(env.In, conf.MaxFile+1))
+	data, err := io.ReadAll(io.LimitReader(fsutil.Interruptible(env.In), conf.MaxFile+1))
 	if err != nil {
 		return exitcode.FatalError(fmt.Errorf("read standard input: %w", err))
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -12,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/internal/remote/foreign"
 )
@@ -69,11 +69,11 @@ func (f *RemoteImport) Read(env *Env, names []string) ([]*remote.Definition, err
 	if len(given) != 1 {
 		return nil, exitcode.UsageError(errors.New("give exactly one of --rclone, --mc, --ossutil and --coscli, followed by the file"))
 	}
-	path, in := *f.files[given[0]], env.In
+	path, in := *f.files[given[0]], fsutil.Interruptible(env.In)
 	if path == fromInput {
 		path = "standard input"
 	} else {
-		file, err := os.Open(path)
+		file, err := fsutil.OpenInput(path)
 		if err != nil {
 			return nil, exitcode.BadFlag(string(given[0]), "%v", err)
 		}

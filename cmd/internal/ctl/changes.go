@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 const (
@@ -59,7 +59,7 @@ Exit codes:
 			}
 			in := a.In
 			if args[1] != "-" {
-				file, err := os.Open(args[1])
+				file, err := fsutil.OpenInput(args[1])
 				if err != nil {
 					return exitcode.UsageError(err)
 				}

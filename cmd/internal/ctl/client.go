@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 )
 
@@ -138,7 +139,7 @@ type foundNode struct {
 
 // client returns a client for the node.
 func (n foundNode) client() (*client.Client, error) {
-	token, err := client.ReadToken(n.tokenFile)
+	token, err := fsutil.AwaitFile(n.tokenFile, client.ReadToken)
 	if err != nil {
 		return nil, exitcode.FatalError(err)
 	}

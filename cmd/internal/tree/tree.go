@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"slices"
 	"strconv"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -23,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/scheduler"
@@ -43,6 +45,8 @@ func Main(version string) {
 	job.TrimVendorVariables()
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, process.StopSignals()...)
+	stopped, _ := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM) // SIGHUP may mean a reload.
+	context.AfterFunc(stopped, fsutil.InterruptInput)
 	a := &cli.Env{
 		App: &term.App{
 			In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv, Environ: os.Environ,
@@ -100,6 +104,9 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	var exit *exitcode.Error
 	if !errors.As(err, &exit) {
 		exit = exitcode.FatalError(err)
+	}
+	if fsutil.WasInputInterrupted() { // The command has taken that for invalid input.
+		exit = &exitcode.Error{Code: exitcode.Interrupted, Err: errors.New("interrupted while reading the input")}
 	}
 	if exit.Err == nil {
 		return exit.Code

@@ -15,6 +15,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -148,7 +149,7 @@ func (v *Verdict) span() (start, end time.Time) {
 // empty, it is the fingerprint of the key that must have signed the report. Verification failures
 // are reported in the Verdict; an error means that the file could not be read.
 func Verify(name, key string) (*Verdict, error) {
-	f, err := os.Open(name)
+	f, err := fsutil.AwaitFile(name, os.Open)
 	if err != nil {
 		return nil, fmt.Errorf("read report: %w", err)
 	}

@@ -77,7 +77,7 @@ func RemoveUnfinished(dir string, patterns ...string) error {
 
 // ReadSmall returns the first 4 KiB of a file.
 func ReadSmall(path string) ([]byte, error) {
-	f, err := os.Open(path)
+	f, err := OpenInput(path)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package fsutil
 import (
 	"fmt"
 	"io"
-	"os"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -19,7 +18,7 @@ func Text(data []byte) []byte {
 
 // ReadLimited is like os.ReadFile, but fails if the file is larger than limit bytes.
 func ReadLimited(name string, limit int) ([]byte, error) {
-	f, err := os.Open(name)
+	f, err := OpenInput(name)
 	if err != nil {
 		return nil, err
 	}
