@@ -13,7 +13,7 @@ import (
 type vendor struct {
 	ID, Name string
 	provider string
-	domain   string // the end of the endpoint's host name, if the provider does not identify the vendor
+	domains  string // the ends of its host names, separated by spaces, if the provider does not identify the vendor
 	endpoint string // an example; if set, the vendor needs an endpoint
 	region   string // an example; if set, the form asks for a region
 
@@ -25,11 +25,11 @@ const s3Compatible = "S3-compatible"
 func vendors() []vendor {
 	return []vendor{
 		{ID: "minio", Name: "MinIO", provider: "s3", endpoint: "https://minio.example.com:9000"},
-		{ID: "s3", Name: "Amazon S3", provider: "s3", domain: ".amazonaws.com", region: "us-east-1"},
+		{ID: "s3", Name: "Amazon S3", provider: "s3", domains: ".amazonaws.com .amazonaws.eu", region: "us-east-1"},
 		{ID: "ceph", Name: "Ceph", provider: "s3", endpoint: "https://rgw.example.com"},
-		{ID: "r2", Name: "Cloudflare R2", provider: "s3", domain: ".r2.cloudflarestorage.com", endpoint: "https://ACCOUNT.r2.cloudflarestorage.com"},
-		{ID: "b2", Name: "Backblaze B2", provider: "s3", domain: ".backblazeb2.com", endpoint: "https://s3.us-west-004.backblazeb2.com"},
-		{ID: "wasabi", Name: "Wasabi", provider: "s3", domain: ".wasabisys.com", endpoint: "https://s3.eu-central-1.wasabisys.com"},
+		{ID: "r2", Name: "Cloudflare R2", provider: "s3", domains: ".r2.cloudflarestorage.com", endpoint: "https://ACCOUNT.r2.cloudflarestorage.com"},
+		{ID: "b2", Name: "Backblaze B2", provider: "s3", domains: ".backblazeb2.com", endpoint: "https://s3.us-west-004.backblazeb2.com"},
+		{ID: "wasabi", Name: "Wasabi", provider: "s3", domains: ".wasabisys.com", endpoint: "https://s3.eu-central-1.wasabisys.com"},
 		{ID: "gs", Name: "Google Cloud Storage", provider: "gs", accessKey: "Service account's email address", secretKey: "Contents of its JSON key file"},
 		{ID: "azblob", Name: "Azure Blob Storage", provider: "azblob", accessKey: "Storage account", secretKey: "Account key or SAS token"},
 		{ID: "oss", Name: "Alibaba Cloud OSS", provider: "oss", region: "cn-hangzhou"},
@@ -54,7 +54,7 @@ func vendorByID(id string) vendor {
 }
 
 // selfHosted reports whether neither the provider nor the endpoint of a remote identifies the vendor.
-func (v vendor) selfHosted() bool { return v.endpoint != "" && v.domain == "" }
+func (v vendor) selfHosted() bool { return v.endpoint != "" && v.domains == "" }
 
 // vendorOf returns the vendor of a remote. It relies on the remote's label only for a self-hosted server.
 func vendorOf(d client.RemoteDefinition) vendor {
@@ -65,8 +65,9 @@ func vendorOf(d client.RemoteDefinition) vendor {
 	if u, err := url.Parse(host); err == nil && u.Host != "" {
 		host = u.Hostname()
 	}
+	isInDomain := func(domain string) bool { return strings.HasSuffix(host, domain) }
 	for _, v := range vendors() {
-		if v.domain != "" && strings.HasSuffix(host, v.domain) {
+		if slices.ContainsFunc(strings.Fields(v.domains), isInDomain) {
 			return v
 		}
 	}

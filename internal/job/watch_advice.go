@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
 // The advice for sources without events. The first line of each can be shown alone. Names in braces
@@ -99,13 +100,7 @@ func expandAdvice(text, id string, at store.Location) string {
 	if at.Bucket == "" {
 		buckets, listen = "*", "s3:ListenNotification"
 	}
-	partition := "aws"
-	switch {
-	case strings.HasPrefix(region, "cn-"):
-		partition = "aws-cn"
-	case strings.HasPrefix(region, "us-gov-"):
-		partition = "aws-us-gov"
-	}
+	partition := s3.AmazonPartition(region)
 	return strings.NewReplacer(
 		"{job}", id, "{bucket}", bucket, "{buckets}", buckets, "{region}", region, "{partition}", partition, "{listen}", listen,
 		"{webhook}", "https://brigade:TOKEN@NODE/v1/jobs/"+id+"/events?sender=",

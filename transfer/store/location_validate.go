@@ -42,7 +42,7 @@ var (
 	ipHost = lazyre.New(`^(?:[\w.-]+@)?[0-9]+(?:\.[0-9]+){3}\s*[:：]`)
 	// storeHost matches an object store's host name without a scheme, as vendor consoles display
 	// it.
-	storeHost = lazyre.New(`(?i)^[a-z0-9.-]+\.(?:amazonaws\.com(?:\.cn)?|aliyuncs\.com|myqcloud\.com|bcebos\.com|myhuaweicloud\.com|qiniucs\.com|googleapis\.com|windows\.net)(?:[:/]|$)`)
+	storeHost = lazyre.New(`(?i)^[a-z0-9.-]+\.(?:amazonaws\.(?:com|com\.cn|eu)|aliyuncs\.com|myqcloud\.com|bcebos\.com|myhuaweicloud\.com|qiniucs\.com|googleapis\.com|windows\.net)(?:[:/]|$)`)
 	// variable matches a variable or command substitution that no shell expanded. Without braces,
 	// only a name in capitals counts, because $web and $RECYCLE.BIN are real names.
 	variable = lazyre.New(`\$[{(]|(?:^|/)%[A-Za-z_]{3,}%|^%[A-Za-z_]+%|^[$＄][A-Z_][A-Z0-9_]*(?:[-/\\]|$)|[-_./]\$[A-Z][A-Z_]+(?:/|$)|\x60[a-z][^\x60]*\x60`)

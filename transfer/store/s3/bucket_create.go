@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
 	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
@@ -21,6 +23,8 @@ var _ store.BucketCreator = (*Store)(nil)
 var (
 	newBucketName = lazyre.New(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 	reservedByAWS = lazyre.New(`^(xn--|sthree-|amzn-s3-demo-)|(-s3alias|--ol-s3|\.mrap|--table-s3)$`)
+	// inAccountNamespace matches PREFIX-ACCOUNT-REGION-an; see CreateBucketInput.BucketNamespace in the SDK.
+	inAccountNamespace = lazyre.New(`-[0-9]{12}-` + amazonRegion + `-an$`)
 )
 
 // CheckBucketName implements store.BucketNameChecker.
@@ -61,6 +65,9 @@ func (s *Store) CreateBucket(ctx context.Context, opts store.BucketOptions) erro
 		r := request{op: store.OpCreateBucket, header: http.Header{}}
 		if opts.ObjectLock {
 			r.header.Set("X-Amz-Bucket-Object-Lock-Enabled", "true")
+		}
+		if inAccountNamespace.MatchString(s.bucket) {
+			r.header.Set("X-Amz-Bucket-Namespace", string(types.BucketNamespaceAccountRegional))
 		}
 		return s.putToBucket(ctx, r, "application/xml", []byte(document))
 	}

@@ -19,11 +19,26 @@ import (
 
 // AmazonEndpoint returns the endpoint of Amazon S3 in a region. "" means the default region.
 func AmazonEndpoint(region string) string {
-	endpoint := "https://s3." + cmp.Or(region, defaultRegion) + ".amazonaws.com"
-	if strings.HasPrefix(region, "cn-") {
-		endpoint += ".cn"
+	region = cmp.Or(region, defaultRegion)
+	params := s3.EndpointParameters{Region: &region}
+	resolved, err := s3.NewDefaultEndpointResolverV2().ResolveEndpoint(context.Background(), params)
+	if err != nil { // Opening the store reports the invalid region.
+		return "https://s3." + region + ".amazonaws.com"
 	}
-	return endpoint
+	return resolved.URI.String()
+}
+
+// AmazonPartition returns the partition of a region, as ARNs name it. The SDK does not export its table.
+func AmazonPartition(region string) string {
+	switch {
+	case strings.HasPrefix(region, "cn-"):
+		return "aws-cn"
+	case strings.HasPrefix(region, "us-gov-"):
+		return "aws-us-gov"
+	case strings.HasPrefix(region, "eusc-"):
+		return "aws-eusc"
+	}
+	return "aws"
 }
 
 // Endpoint returns the endpoint that a store would use on this machine. It reads the AWS
@@ -93,8 +108,8 @@ func warnOnce(log *slog.Logger, message string) {
 // isolate keeps the configuration if it is meant for accessKey, and otherwise returns a message.
 func isolate(conf *aws.Config, accessKey string, opts options) (ignored string) {
 	whole, ambient := *conf, configuredEndpoint(*conf)
-	if ambient == "" && opts.region == "" && (strings.HasPrefix(conf.Region, "cn-") || strings.HasPrefix(conf.Region, "us-gov-")) {
-		ambient = AmazonEndpoint(conf.Region) // No redirect leads from the default region to these.
+	if ambient == "" && opts.region == "" && AmazonPartition(conf.Region) != "aws" {
+		ambient = AmazonEndpoint(conf.Region) // No redirect leads from the default region to another partition.
 	}
 	conf.BaseEndpoint, conf.Region = nil, cmp.Or(opts.region, amazonRegionInHost(hostOf(opts.endpoint)))
 	conf.ConfigSources = slices.DeleteFunc(slices.Clone(conf.ConfigSources), func(source any) bool {

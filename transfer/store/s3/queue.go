@@ -32,8 +32,8 @@ const (
 
 // amazonQueueHost matches the regional, VPC and legacy hosts of Amazon SQS, and captures the region.
 var amazonQueueHost = lazyre.New(`^(?:` + strings.Join([]string{
-	`sqs(?:-fips)?\.(` + amazonRegion + `)\.(?:amazonaws\.com(?:\.cn)?|api\.aws)`,
-	`vpce-[a-z0-9-]+\.sqs\.(` + amazonRegion + `)\.vpce\.amazonaws\.com(?:\.cn)?`,
+	`sqs(?:-fips)?\.(` + amazonRegion + `)\.(?:` + amazonDomain + `|api\.aws|api\.amazonwebservices\.eu)`,
+	`vpce-[a-z0-9-]+\.sqs\.(` + amazonRegion + `)\.vpce\.` + amazonDomain,
 	`(?:(` + amazonRegion + `)\.)?queue\.amazonaws\.com(?:\.cn)?`,
 }, "|") + `)$`)
 

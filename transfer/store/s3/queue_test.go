@@ -14,6 +14,7 @@ func TestOnlyAmazonsOwnQueueHostsAreRecognized(t *testing.T) {
 		"https://sqs.eu-west-1.amazonaws.com/1/q":                 "eu-west-1",
 		"https://sqs.cn-north-1.amazonaws.com.cn/1/q":             "cn-north-1",
 		"https://vpce-1a-2b.sqs.us-east-2.vpce.amazonaws.com/1/q": "us-east-2",
+		"https://sqs.eusc-de-east-1.amazonaws.eu/1/q":             "eusc-de-east-1",
 		"https://queue.amazonaws.com/1/q":                         "us-east-1",
 		"http://sqs.eu-west-1.amazonaws.com/1/q":                  "",
 		"https://sqs.eu-west-1.amazonaws.com.example/1/q":         "",

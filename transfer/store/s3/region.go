@@ -48,5 +48,5 @@ func amazonEndpointIn(endpoint, region string) (counterpart string, ok bool) {
 		return strings.Replace(strings.ToLower(endpoint), "."+own+".", "."+region+".", 1), true
 	}
 	// The global endpoint and the legacy form s3-REGION do not exist for every region.
-	return "https://s3." + region + ".amazonaws.com", true
+	return AmazonEndpoint(region), true
 }

@@ -29,6 +29,7 @@ var vendors = [...]vendor{
 		hosts: []string{
 			"s3.*.amazonaws.com", "s3-fips.*.amazonaws.com", "s3.dualstack.*.amazonaws.com", "s3-fips.dualstack.*.amazonaws.com", "s3.*.amazonaws.com.cn",
 			"s3-*.amazonaws.com", "**.s3.*.vpce.amazonaws.com",
+			"s3.*.amazonaws.eu", "s3.dualstack.*.amazonaws.eu", "**.s3.*.vpce.amazonaws.eu",
 		},
 		source: "https://docs.aws.amazon.com/general/latest/gr/s3.html",
 	},
