@@ -89,11 +89,14 @@ func (d *Deleter) Delete(ctx context.Context, via request.Store, entries []*Entr
 	var errs []error
 	err := via.Call(ctx, request.OpDelete, func(ctx context.Context) (err error) {
 		errs, err = d.store.DeleteBatch(ctx, objects)
+		if i := slices.IndexFunc(errs, isThrottled); i >= 0 { // The endpoint's breaker must see it.
+			return errs[i]
+		}
 		return err
 	})
 	for i, e := range passed {
 		e.Err = err
-		if err == nil {
+		if errs != nil {
 			e.Deleted, e.Err = errs[i] == nil, errs[i]
 		}
 	}
@@ -133,4 +136,6 @@ func (d *Deleter) noteMisses(entries []*Entry) {
 
 // IsThrottled reports whether the entry should try another batch. Individual deletions would only
 // add to the load of a server that throttles.
-func (e *Entry) IsThrottled() bool { return store.ClassOf(e.Err) == store.Throttled }
+func (e *Entry) IsThrottled() bool { return isThrottled(e.Err) }
+
+func isThrottled(err error) bool { return store.ClassOf(err) == store.Throttled }

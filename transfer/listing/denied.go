@@ -22,6 +22,15 @@ func Stat(ctx context.Context, s request.Store, key string) (store.Object, error
 	return o, err
 }
 
+// StatOnce is like Stat, but does not retry the stat.
+func StatOnce(ctx context.Context, s request.Store, key string) (store.Object, error) {
+	o, err := s.StatOnce(ctx, key)
+	if store.IsDenied(err) {
+		return FindDenied(ctx, s, key, err, find)
+	}
+	return o, err
+}
+
 // FindFunc returns the listing entry for a key, or nil if the listing lacks it.
 type FindFunc func(ctx context.Context, s request.Store, key string) (*store.Object, error)
 

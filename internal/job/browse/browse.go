@@ -341,11 +341,7 @@ func (l *Location) listed(ctx context.Context, visit func(*store.Object) error) 
 // stat looks up one object and calls visit with it. An error that concerns only that object is
 // passed in the object's Err field.
 func (l *Location) stat(ctx context.Context, named *store.Object, visit func(*store.Object) error) error {
-	var o store.Object
-	err := l.requests.Retry(ctx, func() (err error) {
-		o, err = l.work.Source.Stat(ctx, named.Name())
-		return err
-	})
+	o, err := listing.Stat(ctx, l.requests.Source(), named.Name())
 	if class := store.ClassOf(err); err != nil && class != store.NotFound && class != store.Permanent {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -125,7 +126,7 @@ func (l *Location) Remove(ctx context.Context, r *Removal, done func(o *Selected
 // of a deletion.
 func (l *Location) remove(ctx context.Context, listed *Selected) error {
 	source := l.requests.Source()
-	now, err := source.StatOnce(ctx, listed.Key)
+	now, err := listing.StatOnce(ctx, source, listed.Key)
 	disk, isDisk := l.work.Source.(store.FileRemover)
 	switch {
 	case store.ClassOf(err) == store.NotFound:

@@ -16,10 +16,6 @@ func (s *Store) readXML(ctx context.Context, r wire.Request, doc any) (http.Head
 	if err != nil {
 		return nil, err
 	}
-	if wire.IsXMLError(data) {
-		// The operation failed after the server had already sent status 200.
-		return nil, s.classify(r.Op, r.Key, &wire.ResponseError{Status: http.StatusInternalServerError, Header: h, Body: wire.RepairXML(data)})
-	}
 	if err := wire.UnmarshalXML(data, doc); err != nil {
 		return nil, malformedError(&r, h, err)
 	}

@@ -21,7 +21,7 @@ import (
 // caller returns the Caller that sends requests to the bucket.
 func (s *Store) caller() wire.Caller {
 	return wire.Caller{
-		Client: s.Client, Fault: s.classify, Unmarshal: wire.UnmarshalXML, Failed: wire.IsXMLError, RequestID: requestID,
+		Client: s.Client, Fault: s.classify, Unmarshal: wire.UnmarshalXML, RequestID: requestID,
 		Hint: wire.DomainHint(s.base, s.opts.bound, vendorDomain),
 		URL: func(r *wire.Request) (*url.URL, error) {
 			return wire.KeyURL(s.base, s.Prefix, r, checkKey, wire.EscapePath)

@@ -47,6 +47,9 @@ func (s *Store) deleteIf(ctx context.Context, key, etag string, checkFirst bool)
 		}
 	case s.rejectedTrueCondition(ctx, err, key, etag):
 		_, err = s.checkAndDelete(ctx, plain, etag, true)
+	case store.IsDenied(err) && store.IsDenied(s.checkETag(ctx, key, etag)):
+		// A condition needs s3:GetObject. A caller without it has found the ETag in a listing.
+		_, err = s.checkAndDelete(ctx, plain, etag, false)
 	}
 	return err
 }
@@ -86,10 +89,11 @@ func (s *Store) checkETag(ctx context.Context, key, etag string) error {
 func (s *Store) sendDelete(ctx context.Context, r request) error {
 	r.op, r.method = "delete", http.MethodDelete
 	resp, err := s.do(ctx, r)
-	if err == nil {
-		wire.DrainAndClose(resp.Body)
+	if err != nil || resp.Body == http.NoBody {
+		return err
 	}
-	return err
+	_, err = wire.ReadDocument(resp) // A body that is cut off may have lost its error.
+	return s.wrap(ctx, r.op, r.key, err)
 }
 
 // ignoreMissingKey returns err, or nil if it means that the bucket lacks the key.

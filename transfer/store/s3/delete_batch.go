@@ -8,7 +8,9 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
+	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -35,8 +37,26 @@ func survivesBatch(key string) bool {
 }
 
 // DeleteBatch implements store.BatchDeleter
-// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_DeleteObjects.html).
+// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_DeleteObjects.html). Amazon checks ETags only for
+// a caller with s3:GetObject. Without that permission, the caller's listing is the only check, as on MinIO.
 func (s *Store) DeleteBatch(ctx context.Context, objects []*store.Object) ([]error, error) {
+	errs, err := s.sendBatch(ctx, objects, true)
+	if s.aws && isAllDenied(errs, err) {
+		return s.sendBatch(ctx, objects, false)
+	}
+	return errs, err
+}
+
+// isAllDenied reports whether a batch, or each of its objects, lacks a permission.
+func isAllDenied(errs []error, err error) bool {
+	if err != nil {
+		return store.IsDenied(err)
+	}
+	return !slices.ContainsFunc(errs, func(err error) bool { return !store.IsDenied(err) })
+}
+
+// sendBatch sends one DeleteObjects request.
+func (s *Store) sendBatch(ctx context.Context, objects []*store.Object, withETags bool) ([]error, error) {
 	const op = "delete"
 	type object struct {
 		Key  string
@@ -50,7 +70,11 @@ func (s *Store) DeleteBatch(ctx context.Context, objects []*store.Object) ([]err
 		if !s.CanBatchDelete(o.Key) || o.ETag == "" {
 			return nil, wire.Permanent(op, o.Key, errors.ErrUnsupported)
 		}
-		doc.Object = append(doc.Object, object{s.prefix + o.Key, wire.Quote(o.ETag)})
+		entry := object{Key: s.prefix + o.Key}
+		if withETags {
+			entry.ETag = wire.Quote(o.ETag)
+		}
+		doc.Object = append(doc.Object, entry)
 	}
 	text, err := xml.Marshal(doc)
 	if err != nil {
@@ -58,6 +82,7 @@ func (s *Store) DeleteBatch(ctx context.Context, objects []*store.Object) ([]err
 	}
 	sum := md5.Sum(text)
 	header := http.Header{"Content-Type": {"application/xml"}, headerMD5: {base64.StdEncoding.EncodeToString(sum[:])}}
+	sent := time.Now()
 	resp, err := s.do(ctx, request{op: op, method: http.MethodPost, bucket: true, query: "delete=", header: header, document: text})
 	if err != nil {
 		return nil, err
@@ -85,6 +110,10 @@ func (s *Store) DeleteBatch(ctx context.Context, objects []*store.Object) ([]err
 		if !named {
 			errs[i] = &store.Error{Op: op, Key: o.Key, Class: store.Transient, Err: errors.New("the response does not name the key")}
 		}
+	}
+	isThrottled := func(err error) bool { return store.ClassOf(err) == store.Throttled }
+	if pacer := store.PacerOf(ctx); pacer != nil && slices.ContainsFunc(errs, isThrottled) {
+		pacer.Answered(s.client.Endpoint, sent, http.StatusServiceUnavailable)
 	}
 	return errs, nil
 }

@@ -31,6 +31,9 @@ func ruleOf(code string) (wire.Rule, bool) {
 	if rejectsPathStyle(code) {
 		return wire.NewRule(store.Misconfigured, hintPathStyle)
 	}
+	if wire.MeansSlowDown(code) {
+		return wire.NewRule(store.Throttled, "")
+	}
 	switch code {
 	case "AccessDenied", "AllAccessDisabled", "UnauthorizedAccess", "Forbidden":
 		return wire.NewRule(store.Auth, wire.HintRights)
@@ -49,9 +52,6 @@ func ruleOf(code string) (wire.Rule, bool) {
 		return wire.NewRule(store.Misconfigured, hintRegion)
 	case "RequestTimeTooSkewed", "RequestExpired":
 		return wire.NewRule(store.Misconfigured, wire.HintClock)
-	case "SlowDown", "SlowDownRead", "SlowDownWrite", "ServiceUnavailable", "Throttling", "ThrottlingException",
-		"RequestLimitExceeded", "TooManyRequests", "BandwidthLimitExceeded", "ServerBusy":
-		return wire.NewRule(store.Throttled, "")
 	case "PreconditionFailed":
 		return wire.NewRule(store.Precondition, "")
 	case "ConditionalRequestConflict", "OperationAborted", "RequestTimeout", "IncompleteBody", "InternalError", "InternalFailure":

@@ -11,6 +11,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
 
+const opListen = "listen to events"
+
 // listenTimeout is the silence after which a stream is broken. The server pings every second.
 const listenTimeout = 15 * time.Second
 
@@ -43,7 +45,7 @@ func Listen(ctx context.Context, cfg store.Config) (io.ReadCloser, error) {
 	}
 	s.client.Idle = listenTimeout
 	s.client.Transport.DisableKeepAlives = true // closing the stream then releases everything
-	const op = "listen to events"
+	const op = opListen
 	resp, refused, err := s.exchange(ctx, request{op: op, method: http.MethodGet, bucket: true, query: s.listenQuery()})
 	switch {
 	case err != nil:

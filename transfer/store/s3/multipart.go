@@ -211,8 +211,7 @@ func (s *Store) partFrom(p *types.Part) store.Part {
 	}
 }
 
-// CompleteUpload implements store.MultipartUploader. The SDK handles errors that arrive in a
-// response with status 200.
+// CompleteUpload implements store.MultipartUploader.
 func (s *Store) CompleteUpload(ctx context.Context, key, id string, parts []store.Part, opts store.PutOptions) (store.Object, error) {
 	const op = "complete upload"
 	in := &s3.CompleteMultipartUploadInput{

@@ -48,6 +48,9 @@ func (s *Store) do(ctx context.Context, r request) (*http.Response, error) {
 // exactly one of the following: a successful response, an error response, or an error that may be
 // unclassified.
 func (s *Store) exchange(ctx context.Context, r request) (*http.Response, *responseError, error) {
+	if r.getsDocument() {
+		ctx = wire.ForDocument(ctx)
+	}
 	firstURL := r.url
 	for redirects := 1; ; redirects++ {
 		if err := ctx.Err(); err != nil {
@@ -128,6 +131,13 @@ func (s *Store) newRequest(ctx context.Context, r request, via *route) (*http.Re
 var errNotUTF8 = errors.New("the key is not valid UTF-8, which S3 requires")
 
 func (r *request) reads() bool { return r.method == http.MethodGet || r.method == http.MethodHead }
+
+// getsDocument reports whether r reads a document of the API, and neither an object nor the endless stream
+// of events.
+func (r *request) getsDocument() bool {
+	isForObject := !r.bucket && r.url == nil && r.query == ""
+	return r.method == http.MethodGet && !isForObject && r.op != opListen
+}
 
 // CheckKey implements store.KeyChecker.
 func (s *Store) CheckKey(key string) error { return s.checkKey(http.MethodPut, s.prefix+key) }

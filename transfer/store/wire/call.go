@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
-	"encoding/xml"
 	"fmt"
 	"io"
 	"net/http"
@@ -52,7 +51,7 @@ type Caller struct {
 	Fault func(op, key string, refused *ResponseError) *store.Error
 	// Unmarshal decodes response bodies.
 	Unmarshal func(data []byte, doc any) error
-	// Failed reports whether the body of a successful response describes an error. It is for
+	// Failed reports whether the body of a successful response describes an error in JSON. It is for
 	// vendors that send the status before the operation has finished, and may be nil.
 	Failed func(data []byte) bool
 	// RequestID extracts the request ID from the response headers.
@@ -78,6 +77,9 @@ func (c *Caller) Exchange(ctx context.Context, r Request) (*http.Response, *Resp
 func (c *Caller) exchange(
 	ctx context.Context, r *Request, read bool,
 ) (resp *http.Response, data []byte, refused *ResponseError, err error) {
+	if read || r.Bucket {
+		ctx = ForDocument(ctx)
+	}
 	for first := true; ; first = false {
 		if err := ctx.Err(); err != nil {
 			return nil, nil, nil, err
@@ -284,15 +286,6 @@ func (c *Client) Limit(slow bool) time.Duration {
 		return c.Slow
 	}
 	return c.Idle
-}
-
-// IsXMLError reports whether data is an S3-style XML error document.
-func IsXMLError(data []byte) bool {
-	var failed struct {
-		XMLName xml.Name `xml:"Error"`
-		Code    string   `xml:"Code"`
-	}
-	return bytes.Contains(data, []byte("<Error")) && UnmarshalXML(data, &failed) == nil && failed.Code != ""
 }
 
 // Permanent returns an error of class store.Permanent, for an invalid request or a response that a

@@ -188,7 +188,8 @@ func (c *Client) send(ctx context.Context, req *http.Request, limit time.Duratio
 			ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: w.gotConn})
 		}
 	}
-	resp, err := c.roundTrip(req.WithContext(ctx))
+	req = req.WithContext(ctx)
+	resp, err := c.roundTrip(req)
 	w.timer.Stop()
 	if err != nil {
 		err = w.explain(err)
@@ -201,6 +202,9 @@ func (c *Client) send(ctx context.Context, req *http.Request, limit time.Duratio
 	} else {
 		resp.Body = &watchedResponse{resp.Body, w, c.Idle}
 	}
+	if mayHideError(req, resp) {
+		exposeError(resp)
+	}
 	redactResponse(req, resp)
 	return resp, nil
 }
@@ -211,11 +215,8 @@ func (c *Client) send(ctx context.Context, req *http.Request, limit time.Duratio
 // been drained and closed.
 func (c *Client) Exchange(ctx context.Context, req *http.Request, content *Payload, limit time.Duration) (*http.Response, *ResponseError, error) {
 	resp, err := c.Send(content.traced(ctx), req, limit)
-	if err == nil && content != nil {
-		exposeError(resp)
-		if resp.StatusCode < 300 {
-			DrainAndClose(resp.Body)
-		}
+	if err == nil && content != nil && resp.StatusCode < 300 {
+		DrainAndClose(resp.Body)
 	}
 	return c.finish(ctx, req, resp, content, err)
 }
@@ -242,19 +243,6 @@ func (c *Client) ExchangeRead(ctx context.Context, req *http.Request, content *P
 	}
 	resp, refused, err := c.finish(ctx, req, resp, content, err)
 	return resp, data, refused, err
-}
-
-// exposeError changes the status of a write's response from 200 to 500 if it has an error document
-// instead of an ETag.
-func exposeError(resp *http.Response) {
-	if resp.StatusCode != http.StatusOK || resp.ContentLength == 0 || resp.Header.Get("Etag") != "" {
-		return
-	}
-	text := ReadResponseError(resp).Body
-	resp.Body = io.NopCloser(bytes.NewReader(text))
-	if bytes.Contains(text, []byte("<Error>")) {
-		resp.StatusCode = http.StatusInternalServerError
-	}
 }
 
 // finishExchange reads an error response and waits until the content, if any, is released. A failure

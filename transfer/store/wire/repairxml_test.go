@@ -43,9 +43,6 @@ func TestErrorResponsesAreRepaired(t *testing.T) {
 	if want := "<Key>a\ufffd\ufffd\ufffd</Key>"; !strings.Contains(string(r.Body), want) {
 		t.Errorf("Body = %q, want it to contain %q", r.Body, want)
 	}
-	if !IsXMLError([]byte(text)) {
-		t.Errorf("IsXMLError(%q) = false, want true", text)
-	}
 }
 
 func TestSDKResponsesAreRepaired(t *testing.T) {

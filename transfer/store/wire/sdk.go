@@ -89,7 +89,7 @@ func (q *sdkCall) send(req *http.Request) (*http.Response, error) {
 			r.Document = document
 		}
 	}
-	resp, err := q.calls.Do(ctx, r)
+	resp, err := q.calls.Do(ForDocument(ctx), r)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (q *sdkCall) send(req *http.Request) (*http.Response, error) {
 	if q.calls.Failed != nil && q.calls.Failed(data) {
 		return nil, q.calls.Fault(r.Op, r.Key, &ResponseError{Status: http.StatusInternalServerError, Header: resp.Header, Body: data})
 	}
-	if root := rootOf(data); q.root != "" && root != q.root {
+	if root := rootOf(xml.NewDecoder(bytes.NewReader(data))).Name.Local; q.root != "" && root != q.root {
 		return nil, Malformed(r.Op, r.Key, q.calls.RequestID(resp.Header), fmt.Errorf("the root element is %q, expected %s", Truncate(root, 50), q.root))
 	}
 	resp.Body, resp.ContentLength = io.NopCloser(bytes.NewReader(data)), int64(len(data))
@@ -127,15 +127,12 @@ func sortedQuery(raw string) string {
 	return strings.Join(pairs, "&")
 }
 
-// rootOf returns the name of a document's root element, or "" if it has none.
-func rootOf(data []byte) string {
-	for d := xml.NewDecoder(bytes.NewReader(data)); ; {
+// rootOf reads a document up to its root element, which has no name if there is none.
+func rootOf(d *xml.Decoder) xml.StartElement {
+	for {
 		token, err := d.Token()
-		if err != nil {
-			return ""
-		}
-		if e, ok := token.(xml.StartElement); ok {
-			return e.Name.Local
+		if e, ok := token.(xml.StartElement); ok || err != nil {
+			return e
 		}
 	}
 }

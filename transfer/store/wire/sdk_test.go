@@ -29,7 +29,7 @@ func asking(t *testing.T, h http.HandlerFunc) *Caller {
 	}
 	t.Cleanup(client.Transport.CloseIdleConnections)
 	return &Caller{
-		Client: client, Failed: IsXMLError, RequestID: func(http.Header) string { return "" },
+		Client: client, RequestID: func(http.Header) string { return "" },
 		URL: func(r *Request) (*url.URL, error) {
 			return KeyURL(*base, "", r, func(string) error { return nil }, EscapePath)
 		},
