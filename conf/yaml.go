@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
@@ -26,8 +27,18 @@ const (
 	maxPathBytes = 128 << 20
 )
 
+// largeFile is the size in bytes above which files are parsed one at a time. Even within the limits, a file
+// can take tens of megabytes, and a node may receive many at once.
+const largeFile = 8 << 10
+
+var parsingLargeFile sync.Mutex
+
 // readYAML parses a single YAML document whose root is a mapping.
 func readYAML(name string, data []byte) (value, error) {
+	if len(data) > largeFile {
+		parsingLargeFile.Lock()
+		defer parsingLargeFile.Unlock()
+	}
 	top := position{origin: name, line: 1, column: 1}
 	if err := checkText(name, data); err != nil {
 		return value{}, err

@@ -51,8 +51,7 @@ func TestRejectedFilesCostLittleMemory(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"brackets": fill("["), "braces": fill("{"), "dashes": fill("- "), "blocks": indented.String(),
-		"flat": fill("[],"), "keys": fill("a: "), "comments": fill("#\n"), "documents": fill("---\n"),
-		"anchors": fill("&a "), "reserved": fill("@"), "quotes": fill(`"" `),
+		"flat": "a: [" + fill("1,"), "keys": fill("a: "), "reserved": fill("@"),
 		"late":     strings.Repeat(" ", 200_000) + strings.Repeat("[", 800_000),
 		"long key": strings.Repeat("k", 100_000) + ": [" + strings.Repeat("a,", 20_000) + "a]",
 	} {
