@@ -100,7 +100,9 @@ func (c *capRig) inUse() map[string]int64 {
 	shares := map[string]int64{}
 	for name, n := range c.nodes {
 		for _, u := range n.Shares() {
-			shares[name] = u.Rate
+			if u.Of == "" { // the job's bandwidth
+				shares[name] = u.Rate
+			}
 		}
 	}
 	return shares

@@ -47,9 +47,6 @@ func (s *Store) deleteIf(ctx context.Context, key, etag string, checkFirst bool)
 		}
 	case s.rejectedTrueCondition(ctx, err, key, etag):
 		_, err = s.checkAndDelete(ctx, plain, etag, true)
-	case store.IsDenied(err) && store.IsDenied(s.checkETag(ctx, key, etag)):
-		// A condition needs s3:GetObject. A caller without it has found the ETag in a listing.
-		_, err = s.checkAndDelete(ctx, plain, etag, false)
 	}
 	return err
 }
@@ -57,14 +54,25 @@ func (s *Store) deleteIf(ctx context.Context, key, etag string, checkFirst bool)
 // checkAndDelete sends the deletion r, after a HEAD request for the ETag if check is set. It reports
 // whether the server has accepted r. A missing key is not an error.
 func (s *Store) checkAndDelete(ctx context.Context, r request, etag string, check bool) (deleted bool, err error) {
+	var checkErr error
 	if check {
-		err := s.checkETag(ctx, r.key, etag)
-		if err != nil && store.ClassOf(err) != store.Auth { // The credentials may still allow the deletion.
-			return false, wire.IgnoreNotFound(err)
+		checkErr = s.checkETag(ctx, r.key, etag)
+		if checkErr != nil && store.ClassOf(checkErr) != store.Auth { // The credentials may still allow the deletion.
+			return false, wire.IgnoreNotFound(checkErr)
 		}
 	}
 	err = s.sendDelete(ctx, r)
-	return err == nil, ignoreMissingKey(err)
+	if !store.IsDenied(err) || r.header.Get("If-Match") == "" {
+		return err == nil, ignoreMissingKey(err)
+	}
+	// On Amazon, a condition needs s3:GetObject. A caller without it has found the ETag in a listing.
+	if !check {
+		checkErr = s.checkETag(ctx, r.key, etag)
+	}
+	if store.IsDenied(checkErr) {
+		return false, s.Delete(ctx, r.key)
+	}
+	return false, err
 }
 
 // rejectedTrueCondition reports whether err is a failed condition although key has the given ETag.

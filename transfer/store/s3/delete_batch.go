@@ -52,7 +52,7 @@ func isAllDenied(errs []error, err error) bool {
 	if err != nil {
 		return store.IsDenied(err)
 	}
-	return !slices.ContainsFunc(errs, func(err error) bool { return !store.IsDenied(err) })
+	return !slices.ContainsFunc(errs, func(err error) bool { return store.CodeOf(err) != "AccessDenied" })
 }
 
 // sendBatch sends one DeleteObjects request.
