@@ -3,10 +3,19 @@
 package histories_test
 
 import (
+	"bytes"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/fakes/fakehttp"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -32,9 +41,50 @@ func TestMinIOVersionWithUnevenParts(t *testing.T) {
 	w.src.put("even", multipart('a'))
 	w.src.put("uneven", account.Object{Data: make([]byte, 2*account.PartSize+2), PartGrowth: 1, ContentType: "text/plain"})
 	w.src.write("uneven", "a")
-	w.wantText(w.run(0, "copy"), "1 copied despite an ETag mismatch")
+	if out := w.run(0, "copy"); strings.Contains(out, "ETag mismatch") {
+		t.Errorf("copy reports an ETag mismatch, although MinIO reports the sizes of the parts:\n%s", out)
+	}
 	w.runReadOnly(0, "check", "--verify", "reread")
-	w.wantText(w.runReadOnly(0, "copy"), "1 copied despite an ETag mismatch")
+}
+
+// A cache returns the same corrupt data for every read, so only the ETag can expose it.
+func TestMinIOMoveThroughACorruptCache(t *testing.T) {
+	server := servers.StartMinIO(t)
+	target, err := url.Parse(server.URL)
+	must(t, err)
+	cache := httputil.NewSingleHostReverseProxy(target)
+	cache.ModifyResponse = func(r *http.Response) error {
+		hasFirstByte := r.StatusCode == http.StatusOK || strings.HasPrefix(r.Header.Get("Content-Range"), "bytes 0-")
+		if r.Request.Method != http.MethodGet || !strings.Contains(r.Request.URL.Path, "/cached") || !hasFirstByte {
+			return nil
+		}
+		data, err := io.ReadAll(r.Body)
+		data[0] ^= 1
+		_ = r.Body.Close()
+		r.Body = io.NopCloser(bytes.NewReader(data))
+		return err
+	}
+	endpoint := fakehttp.Start(t, cache)
+	for name, threshold := range map[string]string{"in one request": "64MiB", "in parts": "5MiB"} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, server, server)
+			w.create(account.Unversioned, account.Unversioned)
+			uneven := account.Object{Data: make([]byte, 3*account.PartSize), PartGrowth: 1000, ContentType: "text/plain"}
+			w.src.put("cached", uneven)
+			w.src.put("intact", uneven)
+			out := w.exec(3, "move", w.src.url(endpoint), w.dst.url(server.URL), "--yes", "--set", "move.min_age=0s",
+				"--set", "server_side_copy=false", "--set", "multipart.threshold="+threshold)
+			w.wantText(out, "the sizes of all parts are known")
+			for side, want := range map[bucket]string{w.src: "cached", w.dst: "intact"} {
+				if keys := slices.Sorted(maps.Keys(side.read().Keys)); !slices.Equal(keys, []string{want}) {
+					t.Errorf("%s has %q, want only %q", side.name, keys, want)
+				}
+			}
+			if strings.Contains(out, "despite an ETag mismatch") {
+				t.Errorf("the move has not verified the intact object:\n%s", out)
+			}
+		})
+	}
 }
 
 func TestMinIOExcludedPrefixes(t *testing.T) {

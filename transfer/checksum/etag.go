@@ -25,6 +25,8 @@ type etagCandidate struct {
 	left int64 // bytes remaining in the current part
 	sum  hash.Hash
 	all  []byte // the concatenated MD5s of the completed parts
+
+	later []int64 // the sizes in bytes of the parts after the current one; nil if all have the size part
 }
 
 // maxCandidates limits the part sizes that are tried, because each one costs an MD5 of the whole
@@ -58,6 +60,16 @@ func (p *ETagMatcher) WithPartSize(size, part int64) *ETagMatcher {
 	part = min(part, size) // All larger sizes give the same single part.
 	if !slices.ContainsFunc(p.candidates, func(c *etagCandidate) bool { return c.part == part }) {
 		c := &etagCandidate{part: part, left: part, sum: md5lanes.New()}
+		p.candidates, p.hashes = append(p.candidates, c), append(p.hashes, c.sum)
+	}
+	return p
+}
+
+// WithParts makes p also try parts of exactly the given sizes in bytes, if there are any. It must be
+// called before Add, and returns p.
+func (p *ETagMatcher) WithParts(sizes []int64) *ETagMatcher {
+	if len(sizes) > 0 {
+		c := &etagCandidate{part: sizes[0], left: sizes[0], later: sizes[1:], sum: md5lanes.New()}
 		p.candidates, p.hashes = append(p.candidates, c), append(p.hashes, c.sum)
 	}
 	return p
@@ -150,6 +162,9 @@ func (t *etagCandidate) end() {
 	t.all = t.sum.Sum(t.all)
 	t.sum.Reset()
 	t.left = t.part
+	if len(t.later) > 0 {
+		t.left, t.later = t.later[0], t.later[1:]
+	}
 }
 
 // Match returns the ETag if the content matches it, and otherwise "".

@@ -57,7 +57,7 @@ type VersionSource interface {
 	VersionState(ctx context.Context) (VersionState, error)
 	// ListVersions fetches one page with one request.
 	ListVersions(ctx context.Context, q VersionQuery) (VersionPage, error)
-	// AtVersion returns a view of the store in which Stat, Open, Detail, Restore and FirstPartSize
+	// AtVersion returns a view of the store in which Stat, Open, Detail, Restore and StatPart
 	// address the given version of key. It sends no request and need not be closed. Other keys are
 	// an error, and no Copier can copy from the view. A version that no longer exists, or that is a
 	// delete marker, is an error of class NotFound.

@@ -229,17 +229,13 @@ func (s *Snapshot) Restore(ctx context.Context, key string, days int, speed stri
 	return view.Restore(ctx, key, days, speed)
 }
 
-type partSizer interface {
-	FirstPartSize(ctx context.Context, key, etag string) (int64, error)
-}
-
-// FirstPartSize returns the size in bytes of the version's first part, or 0 if it is unknown.
-func (s *Snapshot) FirstPartSize(ctx context.Context, key, etag string) (int64, error) {
-	view, ok, err := viewAs[partSizer](ctx, s, "stat part", key)
+// StatPart implements store.PartSizer.
+func (s *Snapshot) StatPart(ctx context.Context, key, etag string, number int) (store.PartInfo, error) {
+	view, ok, err := viewAs[store.PartSizer](ctx, s, "stat part", key)
 	if !ok {
-		return 0, err
+		return store.PartInfo{}, err
 	}
-	return view.FirstPartSize(ctx, key, etag)
+	return view.StatPart(ctx, key, etag, number)
 }
 
 // List implements store.Source.

@@ -134,13 +134,6 @@ func sourcePart(o *store.Object, t *limit.Tuning, b partBounds) (part int64, sur
 
 func ceilDiv(a, b int64) int64 { return (a + b - 1) / b }
 
-// partSizer is a source that can report how a multipart object was divided.
-type partSizer interface {
-	// FirstPartSize returns the size in bytes of the first part of the object with the given ETag,
-	// or 0 if that is unknown.
-	FirstPartSize(ctx context.Context, key, etag string) (int64, error)
-}
-
 // partCount returns the number of parts in a multipart ETag, or 0 if sums has none.
 func partCount(sums store.Checksums) int64 {
 	_, digits, _ := strings.Cut(sums.PartsMD5, "-")
@@ -154,7 +147,7 @@ func partCount(sums store.Checksums) int64 {
 // asksPartSize reports whether the source has to be asked for the object's part size, because
 // several usable sizes give the number of parts in its ETag.
 func (s sourceReader) asksPartSize() bool {
-	_, ok := s.Options.Source.(partSizer)
+	_, ok := s.Options.Source.(store.PartSizer)
 	n, t := partCount(s.src.Sums), s.Node.Tuning
 	if !ok || n < 2 {
 		return false
@@ -174,10 +167,10 @@ func (s sourceReader) loadPartSize(ctx context.Context) error {
 	if !s.asksPartSize() {
 		return nil
 	}
-	size, err := s.Options.Source.(partSizer).FirstPartSize(s.Requests.WithHooks(ctx), s.src.Name(), s.src.ETag)
+	first, err := s.statPart(ctx, 1)
 	if request.IsAborted(err) {
 		return err
 	}
-	s.partSize = size
+	s.partSize = first.Size
 	return nil
 }

@@ -16,9 +16,9 @@ type sizingSource struct {
 	asked int
 }
 
-func (s *sizingSource) FirstPartSize(context.Context, string, string) (int64, error) {
+func (s *sizingSource) StatPart(context.Context, string, string, int) (store.PartInfo, error) {
 	s.asked++
-	return s.size, s.err
+	return store.PartInfo{Size: s.size}, s.err
 }
 
 // With a unit of 10 bytes, 1,050 bytes make seven parts of 150, 160 or 170 bytes. The guess is 160.

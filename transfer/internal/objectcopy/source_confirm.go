@@ -26,6 +26,11 @@ func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces 
 	if err := s.checkMultipartETag(ctx, sums, pieces); err != nil {
 		return err
 	}
+	return s.confirmVersion(ctx, sums, pieces)
+}
+
+// confirmVersion is the part of confirm that follows the comparison with the source's checksums.
+func (s sourceReader) confirmVersion(ctx context.Context, sums store.Checksums, pieces []readPiece) error {
 	if s.download != nil {
 		return s.confirmDownload(ctx, sums)
 	}
@@ -107,32 +112,50 @@ type readPiece struct {
 	readTwice   bool // a second read has already returned the same data
 }
 
-// checkMultipartETag handles data that has as many parts as the source's multipart ETag, but does not
-// match it. That does not prove corruption, because the source's parts may have had other sizes, or its
-// ETags may be nonstandard. The parts are therefore read again, and the result is an error of class
-// Mismatch if one of them differs. checkSums must have been called first.
-func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksums, parts []readPiece) error {
-	if !comparesMultipartETags(s.Options.Verify, &sums, &s.src.Sums) {
-		return nil
-	}
+// checkMultipartETag handles data that was read in pieces, and has not matched the source's multipart
+// ETag. That does not prove corruption, because the source's parts may have had other sizes, or its
+// ETags may be nonstandard. The source is therefore asked for the sizes, and the pieces are read again.
+// checkSums must have been called first.
+func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksums, pieces []readPiece) error {
 	s.res.ETagMismatch = "" // an earlier attempt may have read other data
-	if sums.PartsMD5 == s.src.Sums.PartsMD5 {
-		s.Learned.rereads.useful.Store(true)
+	compared := comparesMultipartETags(s.Options.Verify, &sums, &s.src.Sums)
+	if compared && sums.PartsMD5 == s.src.Sums.PartsMD5 {
+		s.Learned.rereads.matched.Store(true)
 	}
-	if !s.multipartETagRaisesDoubt() {
+	if !s.needsLayout(compared, pieces) {
 		return nil
 	}
-	reread := s.rereadsMismatch()
-	if reread {
-		err := s.inParallel(ctx, len(parts), func(ctx context.Context, requests request.Client, i int) error {
-			return s.with(requests).compareWithSecondRead(ctx, &parts[i])
-		})
-		if err != nil {
-			return err
+	doubted := compared && s.multipartETagRaisesDoubt()
+	if !s.rereadsMismatch() {
+		if doubted {
+			s.acceptMismatch(false)
 		}
+		return nil
 	}
-	s.acceptMismatch(reread)
-	return nil
+	var layout sourceLayout
+	if err := s.Requests.Retry(ctx, func() error { return s.loadLayout(ctx, &layout) }); err != nil {
+		return err
+	}
+	var matches bool
+	var err error
+	switch sizes := layout.sizesOf(&s.src); {
+	case sizes == nil && !doubted:
+		return nil
+	case sizes == nil, compared && haveSizes(pieces, sizes):
+		err = s.inParallel(ctx, len(pieces), func(ctx context.Context, requests request.Client, i int) error {
+			return s.with(requests).compareWithSecondRead(ctx, &pieces[i])
+		})
+	default:
+		matches, err = s.rereadAsParts(ctx, pieces, sizes)
+	}
+	switch {
+	case err != nil:
+		return err
+	case !matches:
+		return s.settleMismatch(&layout)
+	}
+	s.Learned.rereads.matched.Store(true)
+	return s.matchSums(store.Checksums{PartsMD5: s.src.Sums.PartsMD5})
 }
 
 // rereadsMismatch reports whether data that does not match a multipart ETag is read again. It always is
@@ -141,9 +164,6 @@ func (s sourceReader) rereadsMismatch() bool { return s.replaces() || s.Learned.
 
 // acceptMismatch records that the data is copied although it does not match the multipart ETag.
 func (s sourceReader) acceptMismatch(reread bool) {
-	if reread {
-		s.Learned.rereads.futile.Add(1)
-	}
 	s.res.ETagMismatch = record.ETagMismatchReason(reread)
 	s.Node.Log.Warn("the data does not match the source's multipart ETag; the object has other part sizes "+
 		"or a nonstandard ETag, or is corrupt", "job", s.Options.JobID, "key", s.key, "read_twice", reread)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
-	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -76,15 +75,20 @@ func (s sourceReader) newETagMatcher() *checksum.ETagMatcher {
 func (s sourceReader) confirmWhole(ctx context.Context, sums, read store.Checksums, etag *checksum.ETagMatcher) error {
 	whole := readPiece{length: s.src.Size, sums: read}
 	if etag != nil {
+		s.res.ETagMismatch = "" // an earlier attempt may have read other data
 		matches, err := s.checkWholeETag(ctx, etag, &whole)
 		if err != nil {
 			return err
 		}
 		if matches {
 			sums.PartsMD5 = s.src.Sums.PartsMD5
+			s.Learned.rereads.matched.Store(true)
 		}
 	}
-	return s.confirm(ctx, sums, whole)
+	if err := s.checkSums(ctx, sums); err != nil {
+		return err
+	}
+	return s.confirmVersion(ctx, sums, []readPiece{whole})
 }
 
 // checkWholeETag is like checkMultipartETag, and reports whether the content matches the ETag.
@@ -98,35 +102,35 @@ func (s sourceReader) checkWholeETag(ctx context.Context, etag *checksum.ETagMat
 		s.acceptMismatch(false)
 		return false, nil
 	}
-	part, err := s.rereadWhole(ctx, whole)
+	// The destination may be waiting for the last bytes of a body, so the bandwidth limit does not apply.
+	s = s.with(s.Requests.Unmetered())
+	var layout sourceLayout
+	if err := s.loadLayout(ctx, &layout); err != nil {
+		return false, err
+	}
+	part, err := s.rereadWhole(ctx, whole, &layout)
 	if err != nil {
 		return false, err
 	}
 	s.Learned.sourceParts.note(s.src.Size, part)
 	if part == 0 {
-		s.acceptMismatch(true)
+		return false, s.settleMismatch(&layout)
 	}
-	return part > 0, nil
+	return true, nil
 }
 
 // rereadWhole reads the object again, and returns an error of class Mismatch if it differs from
-// first. Otherwise it returns the part size with which it matches its ETag, or 0. The destination
-// may be waiting for the last bytes of a body, so the read is not subject to the bandwidth limit.
-func (s sourceReader) rereadWhole(ctx context.Context, first *readPiece) (part int64, err error) {
-	s = s.with(s.Requests.Unmetered())
-	var reported int64
-	if sizer, ok := s.Options.Source.(partSizer); ok && partCount(s.src.Sums) > 1 {
-		reported, err = sizer.FirstPartSize(s.Requests.WithHooks(ctx), s.src.Name(), s.src.ETag)
-		if request.IsAborted(err) {
-			return 0, err
-		}
-	}
+// first. Otherwise it returns the size of the first part if the object matches its ETag, or 0.
+func (s sourceReader) rereadWhole(ctx context.Context, first *readPiece, layout *sourceLayout) (part int64, err error) {
 	r, _, err := s.open(ctx, 0, s.src.Size)
 	if err != nil {
 		return 0, err
 	}
 	defer r.Close()
-	etag := s.newETagMatcher().WithPartSize(s.src.Size, reported).WithPartSize(s.src.Size, s.Options.PartSize)
+	etag := s.newETagMatcher().WithPartSize(s.src.Size, s.Options.PartSize).WithParts(layout.sizesOf(&s.src))
+	if len(layout.sizes) > 0 { // A server may report only the first part.
+		etag.WithPartSize(s.src.Size, layout.sizes[0])
+	}
 	unlimited := func(most int64) (int64, error) { return most, s.Lease.Check() }
 	second, err := s.hashContent(ctx, io.TeeReader(r, etag), s.src.Size, checksum.SetOf(first.sums), unlimited)
 	if err != nil {

@@ -72,9 +72,10 @@ func TestCorruptReadOfAMultipartObject(t *testing.T) {
 	}
 }
 
-// Parts of 79 bytes give the same count as the inferred ones of 80, but another ETag.
-func TestRereadsStopOnlyIfTheyWereNeverUseful(t *testing.T) {
-	for earlier, lastReads := range map[string]int32{"nothing": 1, "match": 2, "corruption": 2} {
+// Parts of 79 bytes give the same count as the inferred ones of 80, but another ETag. That mismatch is
+// no reason to doubt the server's ETags.
+func TestGuessedPartSizesDoNotStopRereads(t *testing.T) {
+	for _, earlier := range []string{"nothing", "match", "corruption"} {
 		t.Run(earlier, func(t *testing.T) {
 			src, dst := newCorruptingSource(t, 79, func(int32) byte { return 0 }), memstore.New()
 			b := newCopyBench(t, src, memstore.Multipart{Store: dst})
@@ -97,7 +98,7 @@ func TestRereadsStopOnlyIfTheyWereNeverUseful(t *testing.T) {
 				src.Fail(memstore.Fault{Op: "open", Nth: 3, Flip: true, At: 5})
 				copyKey("k")
 			}
-			for i, want := range append(slices.Repeat([]int32{2}, maxFutileRereads), lastReads) {
+			for i, want := range slices.Repeat([]int32{2}, maxFutileRereads+1) {
 				reads, proof := copyKey("k")
 				if reads != want || proof != "" || !strings.Contains(log.String(), "key=k") {
 					t.Errorf("copy %d: %d reads, proof %q, log %q; want %d reads, no proof and a warning", i+1, reads, proof, &log, want)
@@ -148,9 +149,12 @@ type partReporter struct {
 	asked int
 }
 
-func (s *partReporter) FirstPartSize(context.Context, string, string) (int64, error) {
+func (s *partReporter) StatPart(_ context.Context, _, _ string, number int) (store.PartInfo, error) {
+	if number > 1 {
+		return store.PartInfo{}, nil
+	}
 	s.asked++
-	return s.part, nil
+	return store.PartInfo{Size: s.part}, nil
 }
 
 func TestRequestsToCheckASmallMultipartObject(t *testing.T) {

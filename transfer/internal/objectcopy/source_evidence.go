@@ -86,6 +86,21 @@ func comparesMultipartETags(verify string, read, reported *store.Checksums) bool
 	return partCount(*read) == partCount(*reported)
 }
 
+// needsLayout reports whether the source is asked for the sizes of its parts. compared is the result of
+// comparesMultipartETags. checkSums must have been called first.
+func (s sourceReader) needsLayout(compared bool, pieces []readPiece) bool {
+	switch {
+	case s.res.SourceChecked != "": // The ETag or another checksum has matched.
+		return false
+	case s.src.Sums.PartsMD5 == "", properties.HasOwnKey(&s.src):
+		return false
+	case !allHashed(pieces): // A second read would say nothing about the data that was sent.
+		return false
+	}
+	// A move reads an unchecked source again in any case, before it deletes it.
+	return compared || s.Options.Move != nil
+}
+
 // multipartETagRaisesDoubt reports whether the data may be corrupt, given that it was compared with
 // the source's multipart ETag. checkSums must have been called first.
 func (s sourceReader) multipartETagRaisesDoubt() bool {
@@ -113,9 +128,12 @@ const maxFutileRereads = 10
 
 // rereadPolicy decides whether a mismatch with a source's multipart ETag is worth a second read.
 type rereadPolicy struct {
-	useful atomic.Bool  // a multipart ETag has matched, or a second read has found corruption
-	futile atomic.Int64 // the number of objects whose second read equaled the first
+	matched atomic.Bool  // a multipart ETag has matched, so the server computes them in the standard way
+	useful  atomic.Bool  // a second read has found corruption
+	futile  atomic.Int64 // the number of objects that were read twice in vain, with the right part sizes
 }
 
 // allows reports whether the next mismatch gets a second read.
-func (p *rereadPolicy) allows() bool { return p.useful.Load() || p.futile.Load() < maxFutileRereads }
+func (p *rereadPolicy) allows() bool {
+	return p.matched.Load() || p.useful.Load() || p.futile.Load() < maxFutileRereads
+}

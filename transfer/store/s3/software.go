@@ -27,6 +27,9 @@ func (s *Store) Software() string { return s.serverFacts().software }
 
 func (s *Store) isMinIO() bool { return s.Software() == store.SoftwareMinIO }
 
+// isAmazon reports whether the server is Amazon's, which may be behind a proxy.
+func (s *Store) isAmazon() bool { return s.aws || s.Software() == softwareAmazon }
+
 // serverFacts returns the facts of the first response, or zero before it.
 func (s *Store) serverFacts() serverFacts {
 	if facts := s.server.Load(); facts != nil {

@@ -248,23 +248,21 @@ func (r *versionReader) Restore(ctx context.Context, key string, days int, speed
 	return store.ExplainVersion(r.views.Store.Restore(ctx, key, days, speed))
 }
 
-// FirstPartSize returns the size in bytes of the version's first part, or 0 if it is unknown.
-func (r *versionReader) FirstPartSize(ctx context.Context, key, etag string) (int64, error) {
-	sizer, ok := r.views.Store.(interface {
-		FirstPartSize(ctx context.Context, key, etag string) (int64, error)
-	})
+// StatPart implements store.PartSizer.
+func (r *versionReader) StatPart(ctx context.Context, key, etag string, number int) (store.PartInfo, error) {
+	sizer, ok := r.views.Store.(store.PartSizer)
 	if !ok {
-		return 0, nil
+		return store.PartInfo{}, nil
 	}
 	ctx, err := r.scoped(ctx, "stat part", key)
 	if err != nil {
-		return 0, err
+		return store.PartInfo{}, err
 	}
-	size, err := sizer.FirstPartSize(ctx, key, etag)
+	part, err := sizer.StatPart(ctx, key, etag, number)
 	if ctx, ok := r.asCurrent(ctx, err); ok { // etag identifies the content
-		return sizer.FirstPartSize(ctx, key, etag)
+		return sizer.StatPart(ctx, key, etag, number)
 	}
-	return size, err
+	return part, err
 }
 
 // versionWriter implements store.VersionWriter.
