@@ -79,7 +79,8 @@ func MoveAge(m fsm.MoveSpec) time.Duration {
 var knownLosses = []string{
 	"all", "access", "annotation", "directory xattrs", "encryption", "event hold", "hard link",
 	"hard link not restored", "header", "legal hold", "lock", "marker content", "metadata", "more", "mtime",
-	"older versions", "owner", "permissions", "retention", "storage class", "tag", "website redirect", "xattr", "xattrs",
+	"older versions", "owner", "permissions", "retention", "storage class", "tag", "unreadable header",
+	"website redirect", "xattr", "xattrs",
 }
 
 // lossKinds parses move.accept_loss.

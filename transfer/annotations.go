@@ -13,8 +13,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Only a request for each object shows whether it has annotations. A job that retires its source
-// therefore reads a sample, and checks every object only if the sample has any.
+// Only a request for each object shows whether it has annotations. A migration therefore reads a sample,
+// and checks every object only if the sample has any. A move checks each object before it deletes it.
 
 const (
 	// annotationSample is the number of objects whose annotations are listed. They are spread over
@@ -36,10 +36,10 @@ const (
 // there is one. earlier holds the names that another node or an earlier pass has reported. It must
 // be called before the job's first task, and does not retry its requests.
 func (job *Job) SampleAnnotations(ctx context.Context, earlier []string) (names []string) {
-	if !job.retiresSource() || !mayHaveAnnotations(job.Source) {
+	if !job.samplesAnnotations() || !mayHaveAnnotations(job.Source) {
 		return nil
 	}
-	// A move may have deleted the other objects of the earlier sample.
+	// The objects of the earlier sample may have been deleted since.
 	job.learned.Annotated.Store(slices.Contains(earlier, store.LossAnnotation))
 	ctx, cancel := context.WithTimeout(ctx, annotationTimeout)
 	defer cancel()
@@ -62,11 +62,10 @@ func (job *Job) SampleAnnotations(ctx context.Context, earlier []string) (names 
 	return []string{unsampledAnnotations}
 }
 
-// retiresSource reports whether the job is a move or a migration, after which the source's objects
-// are gone.
-func (job *Job) retiresSource() bool {
+// samplesAnnotations reports whether the job is a migration, whose source is retired but not deleted.
+func (job *Job) samplesAnnotations() bool {
 	isMigration := job.Same.AllKinds || job.KeepNewer
-	return job.Type == TypeCopy && (job.Move != nil || isMigration)
+	return job.Type == TypeCopy && isMigration && job.Move == nil
 }
 
 func mayHaveAnnotations(s store.Source) bool {

@@ -29,11 +29,28 @@ func (e moveEnv) ReadDetails(
 			return details, nil, err
 		}
 	}
-	if !e.job.learned.Annotated.Load() {
-		return details, hidden, nil
+	return details, hidden, nil
+}
+
+// LostAnnotations implements move.Env. The other objects wait for the first request of a pass, which
+// shows whether the server knows annotations at all.
+func (e moveEnv) LostAnnotations(ctx context.Context, source request.Store, key string) (lost []store.Loss, err error) {
+	if !mayHaveAnnotations(source.Raw) {
+		return nil, nil
 	}
-	annotations, err := properties.LostAnnotations(ctx, source, source.Raw, key)
-	return details, append(hidden, annotations...), err
+	isFirst := false
+	_, waitErr := e.Once(ctx, "annotations", func() (bool, error) {
+		isFirst = true
+		lost, err = properties.LostAnnotations(ctx, source, source.Raw, key)
+		return true, nil // An error concerns only this object.
+	})
+	switch {
+	case isFirst:
+		return lost, err
+	case waitErr != nil:
+		return nil, waitErr
+	}
+	return properties.LostAnnotations(ctx, source, source.Raw, key)
 }
 
 // readTags adds an object's tags to m, or reports that this is denied. The other objects wait for

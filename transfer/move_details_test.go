@@ -128,8 +128,8 @@ func TestSampleOfAnnotations(t *testing.T) {
 	const many = annotationSample + 20
 	ignoresQuery := func(string) (int, string) { return 0, "" }
 	notImplemented := func(string) (int, string) { return http.StatusNotImplemented, "" }
-	copies := func(job *Job) { job.Move = nil }
-	migrates := func(job *Job) { job.Move, job.Same.AllKinds = nil, true }
+	copies := func(job *Job) { job.Same.AllKinds = false }
+	moves := func(job *Job) { job.Move = new(Move) }
 	for name, c := range map[string]struct {
 		objects  int
 		respond  func(string) (int, string)
@@ -143,14 +143,16 @@ func TestSampleOfAnnotations(t *testing.T) {
 		"none in the sample": {objects: many, want: "[unsampled annotations] false", requests: annotationSample},
 		"more may arrive":    {objects: 3, change: func(job *Job) { job.Watched = true }, want: "[unsampled annotations] false", requests: 3},
 		"the first":          {objects: many, respond: annotated("key000"), want: "[annotation] true", requests: 1},
-		"the last":           {objects: 3, respond: annotated("key002"), change: migrates, want: "[annotation] true", requests: 3},
+		"the last":           {objects: 3, respond: annotated("key002"), want: "[annotation] true", requests: 3},
 		"found earlier":      {objects: 3, earlier: []string{"annotation"}, want: "[] true", requests: 3},
 		"denied":             {objects: 3, respond: accessDenied, want: "[unreadable annotations] false", requests: 1},
 		"query is ignored":   {objects: many, respond: ignoresQuery, want: "[] false", requests: 1},
 		"not implemented":    {objects: many, respond: notImplemented, want: "[] false", requests: 1},
 		"a plain copy":       {objects: 3, respond: annotated("key000"), change: copies, want: "[] false"},
+		"a move":             {objects: 3, respond: annotated("key000"), change: moves, want: "[] false"},
 	} {
 		b := newDetailsBench(t, c.objects)
+		b.job.Move, b.job.Same.AllKinds = nil, true
 		if c.respond != nil {
 			b.annotations = c.respond
 		}
@@ -169,13 +171,39 @@ func TestMoveKeepsAnnotatedObjects(t *testing.T) {
 	b := newDetailsBench(t, 5)
 	want := []string{"key000", "key003"}
 	b.annotations = annotated(want...)
-	b.job.SampleAnnotations(t.Context(), nil)
 	if kept, _ := b.moveAll("--accept-loss annotation"); !slices.Equal(kept, want) {
 		t.Errorf("the move keeps %q, want %q", kept, want)
 	}
 	b.job.Move.AcceptLoss = []string{store.LossAnnotation}
 	if kept, lossy := b.moveAll(""); len(kept) != 0 || len(lossy) != len(want) {
 		t.Errorf("with the loss accepted, %q stay and %q report it, want none and %q", kept, lossy, want)
+	}
+}
+
+func TestMoveAsksForTheAnnotationsOfEachObject(t *testing.T) {
+	const objects = 8
+	status := func(code int) func(string) (int, string) { return func(string) (int, string) { return code, "" } }
+	for name, c := range map[string]struct {
+		respond   func(string) (int, string)
+		kept      int
+		supported bool
+	}{
+		"none":             {annotated(), 0, true},
+		"denied":           {accessDenied, objects, true},
+		"query is ignored": {status(0), 0, false},
+		"not implemented":  {status(http.StatusNotImplemented), 0, false},
+	} {
+		b := newDetailsBench(t, objects)
+		b.annotations = c.respond
+		if kept, _ := b.moveAll("--accept-loss annotation"); len(kept) != c.kept {
+			t.Errorf("%s: the move keeps %q, want %d objects", name, kept, c.kept)
+		}
+		switch requests := b.annotationRequests.Load(); {
+		case c.supported && requests < objects:
+			t.Errorf("%s: the move sent %d requests for annotations, want at least %d", name, requests, objects)
+		case !c.supported && requests != 1:
+			t.Errorf("%s: the move sent %d requests for annotations, want 1", name, requests)
+		}
 	}
 }
 

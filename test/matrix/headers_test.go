@@ -155,6 +155,11 @@ func (a *addingServer) wantStored(t *testing.T, s *stand, folder, plain, own str
 // between returns a function that runs a command from one folder to another, expects it to succeed, and
 // returns its output.
 func between(t *testing.T, from *stand, src string, to *stand, dst string) func(args ...string) string {
+	return exitingWith(t, 0, from, src, to, dst)
+}
+
+// exitingWith is like between, for any exit code.
+func exitingWith(t *testing.T, code int, from *stand, src string, to *stand, dst string) func(args ...string) string {
 	env := slices.Concat(from.env("SRC"), to.env("DST"), []string{"HOME=" + t.TempDir()})
 	return func(args ...string) string {
 		t.Helper()
@@ -163,8 +168,8 @@ func between(t *testing.T, from *stand, src string, to *stand, dst string) func(
 			args = append(args, "--set", "multipart.threshold=100KiB")
 		}
 		got, err := driver.Program{Path: shared.binary, Env: env, Dir: t.TempDir()}.Run(t.Context(), args...)
-		if err != nil || got.Code != 0 {
-			t.Fatalf("brigade %q = exit %d, %v; want 0\n%s%s", args, got.Code, err, got.Stdout, got.Stderr)
+		if err != nil || got.Code != code {
+			t.Fatalf("brigade %q = exit %d, %v; want %d\n%s%s", args, got.Code, err, code, got.Stdout, got.Stderr)
 		}
 		return got.Stdout + got.Stderr
 	}
@@ -212,12 +217,26 @@ func (a *addingServer) testSource(t *testing.T, stored, vendor, plain *stand) {
 		t.Errorf("copy -q printed %q, want nothing", out)
 	}
 	from := "out"
-	if a.scheme == "kodo" { // A server-side copy keeps the headers.
+	move := []string{"move", "-q", "--set", "move.min_age=0s"}
+	if a.scheme == "kodo" || a.hides { // A server-side copy keeps the headers.
 		from = "renamed"
-		between(t, vendor, "out", vendor, from)("move", "--set", "move.min_age=0s")
+		between(t, vendor, "out", vendor, from)(move...)
+		a.wantStored(t, stored, from, "", a.own)
 	}
-	if out := between(t, vendor, from, plain, "moved")("move", "-q", "--set", "move.min_age=0s"); (out != "") != a.unknown {
-		t.Errorf("move -q printed %q, want a warning = %v", out, a.unknown)
+	if a.unknown {
+		refused := exitingWith(t, 3, vendor, from, plain, "moved")
+		for range 2 { // The second run finds the copies.
+			if out := refused(move...); !strings.Contains(out, "--accept-loss 'unreadable header'") {
+				t.Errorf("move printed %q, want the flag that accepts the loss", out)
+			}
+		}
+		if a.hides {
+			a.wantStored(t, stored, from, "", a.own)
+		}
+		move = append(move, "--accept-loss", "unreadable header")
+	}
+	if out := between(t, vendor, from, plain, "moved")(move...); out != "" {
+		t.Errorf("move -q printed %q, want nothing", out)
 	}
 	a.wantStored(t, plain, "moved", "", want)
 }

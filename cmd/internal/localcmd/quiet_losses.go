@@ -3,11 +3,11 @@ package localcmd
 import (
 	"bufio"
 	"os"
-	"slices"
 
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/localrun"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
+	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -17,7 +17,7 @@ func (c *console) warnLosses(result *localrun.Result) {
 	case !c.flags.quiet:
 	case j.Limits.Move: // Any other loss keeps the source, or has been accepted.
 		spec, _ := job.DecodeSpec(j) // The pass has run with this spec.
-		accepted := slices.Contains(spec.Move.AcceptLoss, "header") || slices.Contains(spec.Move.AcceptLoss, "all")
+		accepted := (&transfer.MoveOptions{AcceptLoss: spec.Move.AcceptLoss}).Accepts(store.LossUnknownHeader)
 		if lost[store.LossUnknownHeader] > 0 && j.Counts.Moved > 0 && !accepted {
 			c.Warnf("moved objects may have lost a header that the server hides; for details, see %s", result.LossesFile)
 		}

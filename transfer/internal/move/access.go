@@ -15,6 +15,9 @@ import (
 // ReasonMissing is the reason for the loss of a property that a new copy would have.
 const ReasonMissing = "the copy does not have it"
 
+// ReasonUnconfirmed is the reason for the possible loss of a header that the destination hides.
+const ReasonUnconfirmed = "the destination does not show whether a header is up to date"
+
 // refresh is the remedy for the losses with ReasonMissing.
 const refresh = "preserve.refresh=true"
 

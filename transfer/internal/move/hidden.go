@@ -2,6 +2,7 @@ package move
 
 import (
 	"context"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -22,10 +23,22 @@ func UnreadTags() store.Loss { return store.Loss{What: "tag", Reason: reasonTags
 func (m *mover) readDetails(ctx context.Context, source request.Store, tagged bool) (store.Metadata, error) {
 	details, hidden, err := m.env.ReadDetails(ctx, source, m.key, tagged)
 	m.hidden = nil
-	if !isCopiedWhole(m.copied) {
-		m.hidden = record.LossLines(hidden)
+	if err != nil || isCopiedWhole(m.copied) {
+		return details, err
 	}
+	annotations, err := m.env.LostAnnotations(ctx, source, m.key)
+	m.hidden = record.LossLines(append(hidden, annotations...))
 	return details, err
+}
+
+// isUnknownHeader reports whether a line of Record.Lost is about a header that a server hides.
+func isUnknownHeader(line string) bool { return record.LossKind(line) == store.LossUnknownHeader }
+
+// keptUnknownHeaders reports whether the server has given the copy in r the headers that it hides, in this
+// pass or in an earlier one.
+func keptUnknownHeaders(r *record.Record) bool {
+	copied := r.AsCopied()
+	return copied.How == HowServerSide && !slices.ContainsFunc(copied.Lost, isUnknownHeader)
 }
 
 // isCopiedWhole reports whether the server has made the copy in r with one request, which keeps

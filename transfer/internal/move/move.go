@@ -76,13 +76,16 @@ func (o *Options) Due(r *record.Record, began time.Time, offset time.Duration) t
 // Rejected returns the lines of lost whose kinds the job does not accept.
 func (o *Options) Rejected(lost []string) []string {
 	return slices.DeleteFunc(slices.Clone(lost), func(line string) bool {
-		// A server hides a header whether or not an object has it, so that is only reported.
-		return record.LossKind(line) == store.LossUnknownHeader || o.Accepts(record.LossKind(line))
+		// A destination that hides a header is trusted to have stored it.
+		return strings.HasSuffix(line, ReasonUnconfirmed) || o.Accepts(record.LossKind(line))
 	})
 }
 
 // Accepts reports whether the job accepts a kind of loss.
 func (o *Options) Accepts(kind string) bool {
+	if kind == store.LossUnknownHeader && o.Accepts("header") {
+		return true
+	}
 	return slices.ContainsFunc(o.AcceptLoss, func(accepted string) bool {
 		// Reports have both "xattr" and "xattrs".
 		return accepted == AllLosses || strings.TrimSuffix(accepted, "s") == strings.TrimSuffix(kind, "s")
@@ -99,10 +102,13 @@ type Env interface {
 	Losses(ctx context.Context, src, dst *store.Object) ([]string, error)
 	// ReadDetails returns the source object's properties that a Stat omits: its ACL if the job
 	// preserves that, and its tags, unless tagged is false and a Stat would show any. It makes one
-	// attempt, and omits what the credentials may not read. hidden holds the losses that no comparison of
-	// the two objects shows: annotations, and tags that cannot be read.
+	// attempt, and omits what the credentials may not read. hidden holds the loss of tags that cannot be
+	// read, which no comparison of the two objects shows.
 	ReadDetails(ctx context.Context, source request.Store, key string, tagged bool) (
 		details store.Metadata, hidden []store.Loss, err error)
+	// LostAnnotations returns a loss if the source object has annotations, or if they cannot be listed.
+	// It makes one attempt.
+	LostAnnotations(ctx context.Context, source request.Store, key string) ([]store.Loss, error)
 	// RestrictCopy makes one attempt to give the copy of key the restriction that its source now has, such
 	// as a private ACL. It returns an error if the copy may remain more open. It is called just before the
 	// last Stat of the source with now == nil, and again with its result, which shows some restrictions.

@@ -72,7 +72,6 @@ func TestMissingAndChangingObjects(t *testing.T) {
 		{"the copy changes once", all(skipped, before("dst.stat#1", rewritten)), moved, "compare=2"},
 		{"the copy keeps changing", all(skipped, before("dst.stat", rewritten)), errCopyChanged.text, "compare=3"},
 		{"a refusal is final", all(skipped, fact("differs")), errDiffers.text, "compare=1"},
-		{"a hidden header", all(skipped, losing(store.LossUnknownHeader+": hidden")), moved, ""},
 	})
 	checkMoves(t, all(overwritten, copyReplaced), []moveCase{
 		{"a drop box", all(handoff, onlyListed), moved, ""},

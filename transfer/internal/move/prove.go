@@ -46,6 +46,9 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 	if err != nil {
 		return fmt.Errorf("compare the properties: %w", err)
 	}
+	if keptUnknownHeaders(m.copied) {
+		lost = slices.DeleteFunc(lost, isUnknownHeader)
+	}
 	lost = record.MergeLosses(lost, m.hidden)
 	all := slices.Concat(lost, m.copied.Lost)
 	if slices.ContainsFunc(all, isTypeLoss) && m.env.InfersType(ctx, src) {

@@ -299,6 +299,11 @@ func (s *scene) ReadDetails(_ context.Context, _ request.Store, _ string, tagged
 	return s.details, s.hidden, err
 }
 
+func (s *scene) LostAnnotations(context.Context, request.Store, string) ([]store.Loss, error) {
+	s.calls["annotations"]++
+	return nil, nil
+}
+
 func (s *scene) Fingerprint(src *store.Object, details *store.Metadata) string {
 	if s.facts["preserves tags"] {
 		return fmt.Sprint(src.Meta, details.Tags, WithTags)

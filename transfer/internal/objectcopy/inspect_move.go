@@ -41,7 +41,7 @@ func LossesOfMove(ctx context.Context, env Env, src, dst *store.Object) ([]store
 			features = append(features, store.Loss{What: "xattr", Reason: reason})
 		}
 	}
-	return slices.Concat(features, lost, b.withheldMetadata()), nil
+	return slices.Concat(features, lost, b.unknownHeaders(), b.withheldMetadata()), nil
 }
 
 // featuresLostByMove is Rules.MissingFeatures, without a request that is known to be denied.

@@ -15,7 +15,7 @@ import (
 type Learned struct {
 	// Access holds the requests that the destination denies. Comparisons use and extend it too.
 	Access access.Destination
-	// Annotated is set if objects of the source are known to have annotations, so that each is checked.
+	// Annotated is set if a migration has found annotations at the source, so that each copy is checked.
 	Annotated atomic.Bool
 	// TagsDenied is set once a move has found that it may not read the source's tags.
 	TagsDenied atomic.Bool

@@ -12,7 +12,7 @@ import (
 // the source.
 func (b *metadataBuilder) readAnnotations(ctx context.Context) error {
 	b.annotations = nil
-	if !b.Learned.Annotated.Load() || b.Options.Move != nil {
+	if !b.Learned.Annotated.Load() {
 		return nil
 	}
 	return b.Requests.RetryRead(ctx, func() (err error) {

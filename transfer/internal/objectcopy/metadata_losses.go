@@ -145,11 +145,11 @@ func (b *metadataBuilder) unknownHeaders() (lost []store.Loss) {
 // serverCopiedHeaders reports whether the server has given the copy the stored headers of its source, which
 // must have metadata.
 func (b *metadataBuilder) serverCopiedHeaders() bool {
-	return b.res.How == move.HowServerSide && b.Options.Requested == nil && maps.Equal(b.written.User, b.src.Meta.User)
+	inOneRequest := b.res.How == move.HowServerSide && b.res.Parts == 0 // An upload gets only the headers that were read.
+	return inOneRequest && b.Options.Requested == nil && maps.Equal(b.written.User, b.src.Meta.User)
 }
 
-// withheldMetadata returns a loss if the source has user metadata that its server does not return. Unlike an
-// unknown header, it certainly exists, so it keeps the source of a move.
+// withheldMetadata returns a loss if the source has user metadata that its server does not return.
 func (b *metadataBuilder) withheldMetadata() []store.Loss {
 	switch {
 	case !b.Options.Metadata, !b.src.Meta.WithholdsUserMetadata():

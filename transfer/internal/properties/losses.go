@@ -25,7 +25,7 @@ const (
 const (
 	ReasonMissing     = move.ReasonMissing
 	ReasonRejected    = "rejected by the destination"
-	ReasonUnconfirmed = "the destination does not show whether a header is up to date"
+	ReasonUnconfirmed = move.ReasonUnconfirmed
 	EncryptionOmitted = "the copy was written without preserve.encryption, and has only the destination's default"
 	RedirectOmitted   = "the copy was written without preserve.redirects"
 )

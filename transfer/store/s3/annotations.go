@@ -16,7 +16,7 @@ func (s *Store) MayHaveAnnotations() bool {
 	switch {
 	case s.aws:
 		return true
-	case s.isPublicCloud():
+	case s.isPublicCloud(), s.reads.noAnnotations.Load():
 		return false
 	}
 	return s.Software() == "" || s.Software() == softwareAmazon
@@ -32,6 +32,17 @@ type annotationList struct {
 // annotationLosses returns a loss if an object has annotations
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectAnnotations.html).
 func (s *Store) annotationLosses(ctx context.Context, key string) ([]store.Loss, error) {
+	lost, err := s.listAnnotations(ctx, key)
+	switch {
+	case err == nil:
+		s.reads.hasAnnotations.Store(true)
+	case errors.Is(err, errors.ErrUnsupported) && !s.reads.hasAnnotations.Load():
+		s.reads.noAnnotations.Store(true)
+	}
+	return lost, err
+}
+
+func (s *Store) listAnnotations(ctx context.Context, key string) ([]store.Loss, error) {
 	const op = "list annotations"
 	unsupported := wire.Permanent(op, key, errors.ErrUnsupported)
 	if !s.MayHaveAnnotations() {
@@ -67,5 +78,6 @@ func (s *Store) annotationLosses(ctx context.Context, key string) ([]store.Loss,
 
 // lacksAnnotations reports whether an error response shows that the server does not know the request.
 func (s *Store) lacksAnnotations(refused *responseError) bool {
-	return refused.isUnsupported() || !s.aws && refused.status == http.StatusBadRequest
+	knowsRequest := s.aws || s.reads.hasAnnotations.Load()
+	return refused.isUnsupported() || !knowsRequest && refused.status == http.StatusBadRequest
 }

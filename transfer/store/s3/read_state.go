@@ -36,6 +36,9 @@ type readState struct {
 	stamps atomic.Uint32
 	// noUploads is set if the server cannot list multipart uploads.
 	noUploads atomic.Bool
+	// hasAnnotations is set once the server has listed annotations, and noAnnotations if it has first shown
+	// that it does not know the request.
+	hasAnnotations, noAnnotations atomic.Bool
 	// forGood is set if the last successful restore request omitted the Days element. The next
 	// restore tries the same form first, because a bucket's objects tend to be alike.
 	forGood atomic.Bool
