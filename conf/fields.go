@@ -104,7 +104,7 @@ func (f Fields) add(path string, at position, v value) error {
 		"filter.rclone_rules": parsed.Filter.RcloneRules, "filter.typed_rules": parsed.Filter.TypedRules,
 		"filter.exclude_if_present": parsed.Filter.ExcludeIfPresent, "filter.exclude_paths": parsed.Filter.ExcludePaths,
 		"notify.mail": parsed.Notify.Mail, labelsKey: parsed.Placement.Labels, renameKey: parsed.Buckets.Rename,
-		setMetadataKey: parsed.Set.Metadata, setTagsKey: parsed.Set.Tags,
+		setMetadataKey: parsed.Set.Metadata, setTagsKey: parsed.Set.Tags, "log_files": parsed.LogFiles,
 	} {
 		if parsed.Written(key) {
 			f.appendEntries(key, entries)

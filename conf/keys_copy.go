@@ -64,7 +64,17 @@ func overwriteKeys() []key {
 	return []key{
 		fieldKey("update", func(j *Job) *bool { return &j.Update }, value.boolean),
 		fieldKey("backup_dir", func(j *Job) *string { return &j.BackupDir }, value.folder),
+		markHarmless(fieldKey("log_files", func(j *Job) *[]string { return &j.LogFiles }, value.logPatterns)),
 	}
+}
+
+// logPatterns parses log_files. An empty list is not nil, because it replaces the default.
+func (v value) logPatterns() ([]string, *problem) {
+	patterns, bad := v.verbatim(allowedPatterns)
+	if bad != nil {
+		return nil, bad
+	}
+	return append([]string{}, patterns...), checkPatternList(patterns)
 }
 
 // folder parses a directory relative to the destination and returns it with a trailing "/". The

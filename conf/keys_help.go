@@ -208,6 +208,8 @@ func KeyHelps() []KeyHelp {
 			"Do not overwrite objects that are newer at the destination."},
 		{"backup_dir", "directory", "", none, ".old/",
 			"Before overwriting an object, save it in this directory, which is relative to the destination."},
+		{"log_files", "list of patterns", "", "`*.log`, `*.out`, `*.jsonl`, `**/log/**`, `**/logs/**`", `["*.log", "metrics/*.csv"]`,
+			"The files that are logs. Any other file that is still growing replaces its copy only if it extends that copy."},
 		{"multipart.threshold", "size", "", "64MiB", "150MiB",
 			"Use multipart uploads for objects of at least this size, from 100KiB to 5GiB."},
 		{"multipart.part_size", "size", "0", "", "50MiB",

@@ -171,7 +171,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	if old.needsRelisting() {
 		return s.relist(old, replacedForRetry, c.At)
 	}
-	if s.retryPostponed(old) {
+	if s.retryChanging(old) || s.retryPostponed(old) {
 		return nil
 	}
 	old = s.account(old, c.At)

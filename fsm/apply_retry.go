@@ -49,15 +49,21 @@ func (s *State) retried(old *Job, c RetryJob) *Job {
 	if !c.Auto {
 		s.retryDeadLinks(job)
 	}
-	for _, seg := range job.Failed {
-		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Retry: true})
-	}
+	s.retryFailedKeys(job)
 	for _, lost := range job.LostRanges {
 		s.retryRange(job, lost.Task)
 	}
 	job.TasksLost -= int64(len(job.LostRanges))
-	job.Failed, job.LostRanges = nil, nil
+	job.LostRanges = nil
 	return job
+}
+
+// retryFailedKeys turns the segments of failed keys into tasks. The caller must own job.
+func (s *State) retryFailedKeys(job *Job) {
+	for _, seg := range job.Failed {
+		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Retry: true})
+	}
+	job.Failed = nil
 }
 
 // CanRetry reports whether an operator can retry the job's last pass.

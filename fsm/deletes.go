@@ -123,20 +123,17 @@ func (s *State) beginDeletes(job *Job, at int64) bool {
 }
 
 // retryBlocked creates tasks that retry a pass's failed keys, and reports whether it did. It does
-// so only if every failure has BlockedClass, and only once after the deletions began. A pass with
-// nothing to delete can have such failures too, because an empty directory can block a copy.
+// so only if every failure has BlockedClass or ChangedClass, and only once after the deletions began. A pass
+// with nothing to delete can have such failures too, because an empty directory can block a copy.
 func (s *State) retryBlocked(job *Job, at int64) bool {
 	n := job.blocked(s.level)
-	onlyBlocked := n != 0 && n == job.Counts.Failed && job.TasksLost == 0
+	onlyBlocked := n != 0 && n == job.Counts.Failed-job.changing(s.level) && job.TasksLost == 0
 	alreadyRetried := job.Retried > job.Deleting
 	if !onlyBlocked || alreadyRetried || len(job.Failed) == 0 {
 		return false
 	}
 	job.Retried = max(at, job.Deleting+1)
-	for _, seg := range job.Failed {
-		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Retry: true})
-	}
-	job.Failed = nil
+	s.retryFailedKeys(job)
 	return true
 }
 
@@ -171,7 +168,7 @@ func (j *Job) whyNoneMayBeDeleted(level int) string {
 	switch {
 	case c.ToDelete == 0 || j.Deleting != 0:
 		return ""
-	case c.Failed-j.blocked(level)+j.missedChanges()+j.TasksLost > 0:
+	case j.failuresHoldingDeletions(level) > 0:
 		return "the pass has failures, so what it found is not certain"
 	case selectedObjects(c) == 0 && !j.Limits.Delete.AllowEmpty:
 		return "the source has no object that the job is about"

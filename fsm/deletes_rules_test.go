@@ -35,7 +35,8 @@ func TestBeginDeletes(t *testing.T) {
 		{"a copy waits for a deletion", func(s *scene) {
 			s.job.Counts.Failed, s.job.Classes = 1, map[string]int64{BlockedClass: 1}
 		}, true},
-		{"a changing object", func(s *scene) { s.job.Counts.Changed = 1 }, false},
+		{"a changing object", func(s *scene) { s.job.Counts.Changed = 1 }, true},
+		{"a changing object at level 7", func(s *scene) { s.job.Counts.Changed, s.level = 1, 7 }, false},
 		{"a lost range", func(s *scene) { s.job.TasksLost = 1 }, false},
 		{"an empty source", func(s *scene) { s.job.Counts.Skipped = 0 }, false},
 		{"everything was filtered", func(s *scene) { s.job.Counts.Skipped, s.job.Counts.Filtered = 0, 1 }, false},

@@ -98,6 +98,9 @@ type Job struct {
 	// MarkersDue is set once the pass has begun to retry the keys that failed with PostponedClass.
 	MarkersDue bool `json:"markers_due,omitempty" level:"7"`
 
+	// ChangingRetried is set once the pass has begun to retry the keys that failed with ChangedClass.
+	ChangingRetried bool `json:"changing_retried,omitempty" level:"8"`
+
 	// Finishing is set once the pass has created its FinishTask. Creating other tasks clears it.
 	Finishing bool `json:"finishing,omitempty" level:"2"`
 

@@ -31,7 +31,7 @@ var lifetimes = [...][]string{
 		"TimedFrom", "Reserved", "Awaiting", "LeftBehind", "Workers", "Buckets", "NextBuckets", "Bucket",
 		"ChangeRecords", "RecentDeletions", "RecentOwnDeletions", "Live", "ProtectSince", "PassGeneration", "Directory", "Followed",
 		"FollowsSwitch", "Diagnosis", "Sharing", "SwitchVersions", "Snapshots", "FinishNotes", "MarkersDue",
-		"ExcludedCopies", "ACLsDue", "Ahead", "DeadLinks", "RepairedBy",
+		"ExcludedCopies", "ACLsDue", "Ahead", "DeadLinks", "RepairedBy", "ChangingRetried",
 		"FollowedLost", "RefreshesProperties", "PrevDeleted", "BucketRecords", "Grown", "Folders", "AfterAttempt", "InAttempt", "NewestFound",
 	},
 }

@@ -51,9 +51,10 @@ func (s *State) followerMarkerRule(owner *Job) MarkerRule {
 // postponed returns the number of failures of PostponedClass. No task reports one below markersLevel.
 func (j *Job) postponed() int64 { return j.Classes[PostponedClass] }
 
-// waitsOnly reports whether all failures of a pass, if it has any, merely wait for its end.
+// waitsOnly reports whether all failures of a pass, if it has any, merely wait for its end, or are
+// objects that keep changing.
 func (j *Job) waitsOnly(level int) bool {
-	return j.Counts.Failed-j.blocked(level)-j.postponed()+j.TasksLost == 0
+	return j.Counts.Failed-j.blocked(level)-j.changing(level)-j.postponed()+j.TasksLost == 0
 }
 
 // retryPostponed creates the tasks that settle the postponed markers, and reports whether it did. Any other
@@ -63,10 +64,8 @@ func (s *State) retryPostponed(old *Job) bool {
 		return false
 	}
 	job := clone(old)
-	for _, seg := range old.Failed {
-		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Retry: true})
-	}
-	job.Failed, job.MarkersDue = nil, true
+	s.retryFailedKeys(job)
+	job.MarkersDue = true
 	s.putJob(job)
 	return true
 }

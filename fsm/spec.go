@@ -72,6 +72,9 @@ type Spec struct {
 	Migration MigrationSpec `json:"migration,omitzero" level:"4"`
 	// RenameTo is the name that the copy of a single source object gets; "" keeps its name.
 	RenameTo string `json:"rename_to,omitempty" level:"4"`
+	// LogFiles holds the patterns of the files that may replace their copies while they grow. nil
+	// selects the defaults, and an empty list no file.
+	LogFiles []string `json:"log_files,omitzero" level:"8"`
 	// List is set if a key list was uploaded with the job. It is the name of an index segment,
 	// which refers to the segments that hold the list's text.
 	List []byte `json:"list,omitempty"`

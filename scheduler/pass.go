@@ -410,6 +410,8 @@ func (ctl *passController) logEndOfPass(c fsm.FinishPass) {
 		ctl.cfg.Logger.Info("finishing hard links and directories", "job", job.ID, "pass", job.Pass)
 	case job.State == fsm.Running && job.LostRetried && job.Deleting == 0:
 		ctl.cfg.Logger.Info("retrying tasks whose segments were missing", "job", job.ID, "pass", job.Pass)
+	case job.State == fsm.Running && job.Classes[fsm.ChangedClass] > 0 && job.Deleting == 0:
+		ctl.cfg.Logger.Info("retrying objects that kept changing", "job", job.ID, "pass", job.Pass)
 	case job.State == fsm.Running && job.Classes[fsm.PostponedClass] > 0:
 		ctl.cfg.Logger.Info("settling the delete markers that have waited", "job", job.ID, "pass", job.Pass)
 	case job.State == fsm.Running && job.Retried > job.Deleting:

@@ -180,7 +180,7 @@ func mayImport() []importRule {
 			"transfer/listing", "transfer/md5lanes", "transfer/mediatype", "transfer/readahead", "transfer/record", "transfer/request",
 			"transfer/store", "transfer/store/xattr", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/plainer",
 			"transfer/internal/proof", "transfer/internal/properties", "transfer/internal/streamparts", "transfer/internal/uploadstate",
-			"transfer/internal/partlimit", "transfer/internal/privacy",
+			"transfer/internal/partlimit", "transfer/internal/privacy", "transfer/filter",
 		}},
 		{"transfer/internal/overlap", []string{"transfer/listing", "transfer/request", "transfer/store", "transfer/store/mount", "transfer/versions"}},
 		{"transfer/internal/privacy", []string{"transfer/request", "transfer/store"}},

@@ -22,7 +22,7 @@ func (e *Engine) newCopySetup(job *Job, p *policy) *copySetup {
 		Options: objectcopy.Options{
 			Rules: *job.rules(),
 			JobID: job.ID, Verify: job.Verify, PartsFrom: job.PartsFrom, PartSize: job.PartSize,
-			NoServerSideCopy: job.NoServerSideCopy, RecordMD5: job.RecordMD5,
+			NoServerSideCopy: job.NoServerSideCopy, RecordMD5: job.RecordMD5, Logs: job.Logs,
 			RecordsTime: job.Update, SetsOwnerLater: job.refreshesAccess(),
 			WriteOnly: job.WriteOnly, KeepsExisting: p.keepsExisting, KeepsConditions: job.readsBeforeOverwrite(),
 			SingleKey: job.SingleKey != nil, KeyList: job.List != nil,

@@ -218,6 +218,7 @@ func (h *copyHandler) runCopy(ctx context.Context, w *keyWorker, it *item) (_ *k
 	req := objectcopy.Request{
 		Source: it.src, Existing: it.dst, Rewrite: it.rewrite, MayRename: w.mayLeaveToRename(it.key()),
 		Progress: it.progress, Sharer: w.sharer, EarlyRead: cmp.Or(it.fetched, w.earlyRead),
+		WasChanging: it.failedClass == string(store.Changed),
 	}
 	if entry := it.listEntry; entry != nil && it.src.Origin != "" {
 		req.Listed.Sums = keylist.SumsOfDigest(entry.digest)

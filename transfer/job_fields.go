@@ -53,6 +53,7 @@ type Options struct {
 	Update  bool     // do not overwrite newer destination objects
 	// the destination directory, ending in "/", for backups of overwritten objects; "" for none
 	BackupDir string
+	Logs      filter.Logs // the files that may replace their copies while they grow
 
 	Archived string // how to handle archived objects: "skip", "restore", or "" to fail them
 	// RestoreDays is the number of days for which a restored object stays readable. RestoreSpeed is

@@ -90,6 +90,7 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		return nil, errWatchesObject
 	}
 	job := newTransferJob(open, spec, selection)
+	job.Logs = filter.Logs{Patterns: spec.LogFiles, Root: ends.Source.At.Path}
 	keepApart(a.Stores, job, ends, &spec)
 	if err := rename(ctx, job, ends, &spec); err != nil {
 		return nil, err

@@ -65,6 +65,7 @@ var samples = map[string][]string{
 	"delete.prune_dirs": boolean,
 	"update":            boolean,
 	"backup_dir":        {".old/"},
+	"log_files":         {"*.txt"},
 
 	"multipart.threshold": {"100KiB"},
 	"multipart.part_size": {"5MiB"},

@@ -89,11 +89,12 @@ func (j *judge) deletions() {
 }
 
 // failures counts the failures that forbid deletions. A key that was blocked by a stale file or
-// directory does not count, because the pass retries that key only after deleting.
+// directory does not count, because the pass retries that key only after deleting. Nor does a file
+// that keeps changing.
 func (j *judge) failures() int64 {
-	n := j.Outcome.Objects[failed] + j.Outcome.Objects[changed] + j.Outcome.Lost
+	n := j.Outcome.Objects[failed] + j.Outcome.Lost
 	for key, r := range j.last {
-		if r.Outcome == failed && j.blocked(key) {
+		if r.Outcome == failed && (j.blocked(key) || r.Class == changed) {
 			n--
 		}
 	}

@@ -104,6 +104,8 @@ type Job struct {
 	Filter Filter
 	// Update is set if the job keeps objects that are newer at the destination.
 	Update bool
+	// IsLog reports whether a file may replace any copy while it grows. If it is nil, every file may.
+	IsLog func(key string) bool
 	// Hurt reports whether a fault affected a key, which allows the key to fail. If it is nil, any
 	// key may fail.
 	Hurt func(key string) bool

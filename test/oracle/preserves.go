@@ -23,6 +23,8 @@ func (j *judge) preserved() {
 			j.breach(Preserves, key, "was overwritten, although the job does not select it")
 		case j.mustKeepNewer(key, &was):
 			j.breach(Preserves, key, "was overwritten, although it was newer and the job has update")
+		case j.isCutShort(key) && !bytes.HasPrefix(now.Data, was.Data):
+			j.breach(Preserves, key, "was overwritten with the beginning of a growing file that is no log")
 		default:
 			j.complete(key, &now)
 		}
@@ -35,6 +37,15 @@ func (j *judge) preserved() {
 			j.complete(key, &now)
 		}
 	}
+}
+
+// isCutShort reports whether the only run of the pass has copied a file that was still growing, and is
+// no log. After an interruption, the copy may have extended one that an earlier run made.
+func (j *judge) isCutShort(key string) bool {
+	if j.IsLog == nil || j.Interrupted {
+		return false
+	}
+	return j.last[key].Grew && !j.IsLog(key)
 }
 
 // complete checks that an object written by the pass is a version that the source had during it.

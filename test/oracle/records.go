@@ -26,6 +26,7 @@ type Record struct {
 	Listed    bool              `json:"listed"`
 	Recovered bool              `json:"recovered"`
 	How       string            `json:"how"`
+	Grew      bool              `json:"grew"`
 	Class     string            `json:"class"`
 	Reason    string            `json:"reason"`
 	Evidence  *Evidence         `json:"evidence"`

@@ -227,7 +227,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"migration.allow_empty", "migration.allow_lost_acls", "buckets.allow_empty",
 		"migration.hide_newer", "migration.same_objects", "migration.defer_tags",
 		"archived", "restore.days", "restore.speed", "delete.mode", "delete.max", "delete.max_share", "delete.allowance", "delete.trash",
-		"rename_to", "update", "backup_dir", "multipart.threshold", "multipart.part_size", "server_side_copy",
+		"rename_to", "update", "backup_dir", "log_files", "multipart.threshold", "multipart.part_size", "server_side_copy",
 		"max_failures", "retries", "on_error", "limits.bandwidth", "limits.requests", "priority",
 		"limits.host_connections", "limits.host_requests",
 		"schedule.every", "schedule.cron", "schedule.zone", "schedule.until_settled",

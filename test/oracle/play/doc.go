@@ -14,6 +14,7 @@
 //     renamed, files and directories replace each other, and old files are moved in. Dry runs
 //     precede real runs.
 //   - All seeds: Files grow, are rewritten in place or are deleted while they are being copied.
+//     One that grows may replace its copy only if it extends that, or if log_files names it.
 //
 // Seeds 1 to 400 cover every pair of since (relative and absolute), delete, trash, backup_dir,
 // update, patterns, key lists and stop_after, both in an import and on a node.

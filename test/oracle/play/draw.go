@@ -76,6 +76,7 @@ func Draw(seed uint64) *Sequence {
 	d.drawRequested()
 	d.drawDialects()
 	d.drawToolOptions()
+	d.drawLogFiles()
 	d.drawScrambles()
 	return &d.Sequence
 }

@@ -78,7 +78,7 @@ func TestDrawCoversEveryLimit(t *testing.T) {
 	for seed := range uint64(coverageSeeds) {
 		steps = append(steps, Draw(seed+1).Steps...)
 	}
-	for _, option := range slices.Concat(limitOptions, dialectOptions, toolOptions) {
+	for _, option := range slices.Concat(limitOptions, dialectOptions, toolOptions, []Option{LogFiles}) {
 		if !slices.ContainsFunc(steps, func(s Step) bool { return s.Option == option && len(s.Values) > 0 }) {
 			t.Errorf("Draw(1) to Draw(%d) never set %s, want at least once", coverageSeeds, option)
 		}

@@ -52,6 +52,8 @@ const (
 	DeleteExcluded Option = "delete.excluded"   // true
 	PruneDirs      Option = "delete.prune_dirs" // true
 
+	LogFiles Option = "log_files" // allLogs or noLogs; see drawLogFiles
+
 	ServerSideCopy Option = "server_side_copy" // false
 
 	// These three are drawn only for sequences to buckets.
@@ -106,7 +108,7 @@ func (o Options) sameJob(other Options) bool {
 		}
 	}
 	differs := func(option Option) bool { return !slices.Equal(o[option], other[option]) }
-	if slices.ContainsFunc(slices.Concat(limitOptions, dialectOptions, toolOptions), differs) {
+	if slices.ContainsFunc(slices.Concat(limitOptions, dialectOptions, toolOptions, []Option{LogFiles}), differs) {
 		return false
 	}
 	if o.has(HardLinks) != other.has(HardLinks) || o.has(DirTimes) != other.has(DirTimes) {
@@ -207,6 +209,7 @@ func (w *world) flags() ([]string, error) {
 	for _, option := range toolOptions {
 		add("--set", string(option)+"=", option)
 	}
+	add("--set", "log_files=", LogFiles)
 	add("--set-tag", "", SetTags)
 	add("--min-size", "", MinSize)
 	add("--set", "filter.max_size=", MaxSize)
@@ -300,7 +303,7 @@ func (w *world) description(id string) (text []byte, list string, err error) {
 		SetMetadata: o[SetMetadata], SetCacheControl: o.get(SetCacheControl),
 		Patterns: o.get(Patterns), RcloneRules: o[RcloneRules], ExcludeIfPresent: o[ExcludeIfPresent], SetTags: o[SetTags],
 		Compare: o.get(Compare), MediaTypes: o.get(MediaTypes), DirMarkers: false, MTime: o.get(MTime),
-		ServerSideCopy: false, HardLinks: true, DirTimes: true,
+		ServerSideCopy: false, HardLinks: true, DirTimes: true, LogFiles: o[LogFiles],
 	} {
 		if o.has(option) {
 			set(option, value)

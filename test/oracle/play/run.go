@@ -163,6 +163,7 @@ func (w *world) begin(s Step, before oracle.Shelf) *oracle.Pass {
 		Type: "copy", SourceSums: w.src.sums(), DestinationSums: w.dst.sums(),
 	}}
 	p.Hurt = func(key string) bool { return w.hurt[key] || !w.can(key) && !w.mustClearPath(p, key) }
+	p.IsLog = w.options.logMatcher()
 	p.Tampered, p.DryRun = map[string]bool{}, w.predicted
 	if w.abandoned { // This pass has to remove the temporary files of the abandoned one.
 		p.Interrupted, p.Before.Objects = true, maps.Clone(before.Objects)

@@ -39,6 +39,8 @@ type Request struct {
 	MayRename bool
 	// MayDefer allows the copy to return a Deferred instead of writing a small new file.
 	MayDefer bool
+	// WasChanging is set if an earlier copy of the object has failed because it kept changing.
+	WasChanging bool
 	// NoServerSide is Options.NoServerSideCopy for this copy.
 	NoServerSide bool
 
@@ -139,6 +141,7 @@ func newCopier(env Env, req Request) *copier {
 	state.cond = e.conditionOn(req.Existing)
 	state.serverSide = !req.NoServerSide && e.Options.CopiesServerSide()
 	state.form.learned = &e.Learned.rejections
+	all.source.changes.grew = req.WasChanging
 	if req.Progress == nil {
 		state.progress = noProgress{}
 	}
@@ -194,10 +197,8 @@ func (c *copier) copyRound(ctx context.Context) error {
 	if c.downloads() {
 		return c.copyDownload(ctx)
 	}
-	if c.source.changes.growing {
-		if err := c.source.takeBaseline(ctx); err != nil {
-			return err
-		}
+	if err := c.source.prepareRound(ctx); err != nil {
+		return err
 	}
 	return c.copyVersion(ctx)
 }

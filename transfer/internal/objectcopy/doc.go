@@ -77,14 +77,16 @@
 // into a trial upload that is then aborted.
 //
 // A growing file is hashed before its length is taken, and the copy must have the same hash. A log file
-// passes this check, and a database file that is modified in place fails it.
+// passes this check, and a database file that is modified in place fails it. Unless it is a log, it
+// must also begin with the copy that it replaces (source_unfinished.go).
 //
 // A replacement also announces a checksum, so that the server rejects corrupt content instead of committing
 // it (announce.go). A streamed object uses its source's checksum if it can. Otherwise a file is read twice,
 // and a download is held in the memory for parts or, failing that, repeated. Only a part that is streamed
 // from a bucket may go without, if its response is known to have a checksum to compare before the completion.
 //
-// An object that is read in one request is checked against a multipart ETag too (source_etag.go).
+// An object that is read in one request is checked against a multipart ETag too (source_etag.go). After
+// any mismatch with such an ETag, the source is asked for the sizes of its parts (source_parts.go).
 //
 // After the write, only corruption at the destination can still be discovered. verifier.discardDamaged
 // deletes such a copy, because a later pass copies a missing key but might mistake a corrupt object of the

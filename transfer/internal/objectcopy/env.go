@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/internal/privacy"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
@@ -67,6 +68,8 @@ type Options struct {
 	RecordsTime bool
 	// SetsOwnerLater is set if the caller gives a file its owner after the copy.
 	SetsOwnerLater bool
+	// Logs selects the files that may replace their copies while they grow.
+	Logs filter.Logs
 	// Move is set if the source is deleted later, so that the Result must prove the copy.
 	Move *move.Options
 

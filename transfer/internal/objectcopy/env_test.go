@@ -40,7 +40,7 @@ func TestDerivedOptions(t *testing.T) {
 
 		"Requested": neither, "OriginalName": neither, "RecordMD5": neither, "RecordsTime": neither,
 		"SetsOwnerLater": neither, "Move": neither, "WriteOnly": neither, "KeepsExisting": neither,
-		"KeepsConditions": neither, "SingleKey": neither, "KeyList": neither,
+		"KeepsConditions": neither, "SingleKey": neither, "KeyList": neither, "Logs": neither,
 	}
 	s := newScene(t)
 	turnOn(reflect.ValueOf(s.job).Elem())

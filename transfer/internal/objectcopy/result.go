@@ -176,6 +176,8 @@ func mayCopyNextVersion(failure error, round int, oneVersion bool) bool {
 		return false
 	case oneVersion: // The object to be overwritten has no backup.
 		return false
+	case errors.Is(failure, errUnfinished): // The pass tries again at its end.
+		return false
 	}
 	return round < maxRounds
 }

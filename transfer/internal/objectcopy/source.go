@@ -60,6 +60,8 @@ type sourceChanges struct {
 	growing  bool   // the file is being appended to; see takeBaseline
 	baseline string // the CRC64NVME that the copy of a growing file must have
 	touched  bool   // the file's ctime has changed during a read, so only a second read can confirm it
+	grew     bool   // the file was longer than expected after the last round, or has failed as changed before
+	awaited  bool   // awaitIdle has waited for the file
 }
 
 // note records why a round failed, and whether the file is still being appended to.
@@ -248,6 +250,7 @@ func (s sourceReader) nextVersion(ctx context.Context, failure error, round int)
 		return err
 	}
 	s.changes.note(failure, s.keepsGrowing(&fresh, failure, round))
+	s.changes.grew = s.onlyGrew(&fresh)
 	s.setVersion(fresh)
 	return nil
 }

@@ -93,6 +93,17 @@ func (s sourceReader) checkPiecesUnchanged(ctx context.Context, pieces []readPie
 // files.
 var errRewritten = errors.New("it is being modified in place, not just appended to; copy a snapshot of it instead")
 
+// prepareRound checks that a file which may be growing can be copied.
+func (s sourceReader) prepareRound(ctx context.Context) error {
+	if !s.changes.growing {
+		return s.awaitIdle(ctx)
+	}
+	if err := s.checkExtendsCopy(ctx); err != nil {
+		return err
+	}
+	return s.takeBaseline(ctx)
+}
+
 // takeBaseline hashes a growing file and then fixes the version to copy. The order matters. If the
 // length were taken first, a database could commit again before the file was read, and the copy
 // would have the new header without the new pages.

@@ -86,6 +86,7 @@ func TestRemovedFileKeepsACopy(t *testing.T) {
 			for removed, at := true, 1; removed; at++ {
 				w := freshWay(way)
 				b := newCopyBench(t, w.from, w.to)
+				b.job.Logs.Patterns = []string{"k"}
 				old := w.dst.Set("k", []byte("good"))
 				w.src.Set("k", content(size, 1))
 				duringReads(w.src, func(n int) {
