@@ -218,7 +218,7 @@ func (a *addingServer) testSource(t *testing.T, stored, vendor, plain *stand) {
 	}
 	from := "out"
 	move := []string{"move", "-q", "--set", "move.min_age=0s"}
-	if a.scheme == "kodo" || a.hides { // A server-side copy keeps the headers.
+	if a.scheme == "kodo" || a.hides && a.scheme != "s3" { // A server-side copy keeps the headers. The fake of S3 makes none.
 		from = "renamed"
 		between(t, vendor, "out", vendor, from)(move...)
 		a.wantStored(t, stored, from, "", a.own)
