@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -14,6 +16,7 @@ import (
 // listable unless it is a source that names one object.
 type sideNeeds struct {
 	noListing bool   // the job works even if the store denies listing
+	noReading bool   // the command works even if the store denies reading objects
 	deletes   bool   // the job deletes objects that the source's listing lacks
 	advice    string // how to do without listing; "" if there is no way
 	at        int64  // the time at which the job reads the store, in Unix nanoseconds; 0 means now
@@ -53,6 +56,14 @@ func (s Sides) For(spec fsm.Spec) Sides {
 		destination.needs.advice = "if the credentials may only write, use --set compare=always, which overwrites existing objects"
 	}
 	s.Destination = &destination
+	return s
+}
+
+// WithoutReading returns a copy of s whose source can be opened without the permission to read objects.
+func (s Sides) WithoutReading() Sides {
+	source := *s.Source
+	source.needs.noReading = true
+	s.Source = &source
 	return s
 }
 
@@ -116,6 +127,14 @@ func (o *OpenedSide) tryDirectory(ctx context.Context, err error, needs sideNeed
 		return nil
 	}
 	return withAdvice(err, `if the URL names a directory, end it with "/"`)
+}
+
+// statOnce stats an object. A command that reads no objects may find it in a listing instead.
+func (o *OpenedSide) statOnce(ctx context.Context, key string, needs sideNeeds) (store.Object, error) {
+	if needs.noReading {
+		return listing.StatOnce(ctx, request.Plain(o.Reader()).Source(), key)
+	}
+	return o.Reader().Stat(ctx, key)
 }
 
 func ignoreDenied(err error) error {

@@ -336,6 +336,12 @@ func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds
 		var single bool
 		err := o.retry(ctx, func() (err error) {
 			key, single, err = s.Single(ctx)
+			if finder, ok := s.(store.SingleVersionSource); ok && needs.noReading && store.IsDenied(err) {
+				key, single, err = finder.SingleIf(func(key string) error {
+					_, err := o.statOnce(ctx, key, needs)
+					return err
+				})
+			}
 			return err
 		})
 		if err != nil {
@@ -346,7 +352,7 @@ func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds
 		}
 		if single {
 			o.single = &key
-			err = o.rejectFolderMarker(ctx, key)
+			err = o.rejectFolderMarker(ctx, key, needs)
 		} else if needs.deleted {
 			err = o.findDeletedSingle(ctx)
 		}
@@ -375,10 +381,10 @@ func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds
 // rejectFolderMarker returns an error if the source is an empty object and there is also a
 // directory with the same name. Some tools create such objects as directory markers. The user
 // almost certainly means the directory, and would otherwise copy just one empty object.
-func (o *OpenedSide) rejectFolderMarker(ctx context.Context, key string) error {
+func (o *OpenedSide) rejectFolderMarker(ctx context.Context, key string, needs sideNeeds) error {
 	var object store.Object
 	err := o.retry(ctx, func() (err error) {
-		object, err = o.Reader().Stat(ctx, key)
+		object, err = o.statOnce(ctx, key, needs)
 		return err
 	})
 	if err != nil || object.Size != 0 || object.Kind != store.KindObject || o.Store.Abilities().HasDirectories() {

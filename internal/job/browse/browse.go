@@ -64,7 +64,7 @@ func open(ctx context.Context, env *job.Env, j *conf.Job, ends job.Sides) (*Loca
 	if j.At != 0 {
 		ends = ends.For(job.SpecOf(env.Stores, j, ends))
 	}
-	sides, err := env.OpenSides(ctx, ends, hex.EncodeToString(nonce), 1)
+	sides, err := env.OpenSides(ctx, ends.WithoutReading(), hex.EncodeToString(nonce), 1)
 	if err != nil {
 		return nil, err
 	}
