@@ -168,6 +168,9 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	if old.passOutdated() && old.waitsOnly(s.level) {
 		return s.replacePass(old, old.outdatedReason(), c.At)
 	}
+	if s.level >= 8 && old.tasksMissedKeys() {
+		return s.relist(old, replacedForOmission, c.At)
+	}
 	if old.needsRelisting() {
 		return s.relist(old, replacedForRetry, c.At)
 	}

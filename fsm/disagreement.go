@@ -31,6 +31,14 @@ func (j *Job) OutrunBySource() bool {
 	return !slices.ContainsFunc(j.LostRanges, func(l LostRange) bool { return !l.resemblesChange() })
 }
 
+// tasksMissedKeys reports whether a new pass must replace this one, because the listing of a task has omitted
+// keys. The scans of a pass with Relisted name the keys to their tasks, so a second replacement would not help.
+func (j *Job) tasksMissedKeys() bool {
+	return j.Relisted == 0 && slices.ContainsFunc(j.LostRanges, func(l LostRange) bool {
+		return l.Class == listingClass && !l.resemblesChange()
+	})
+}
+
 // resemblesChange reports whether a changing source is a likely reason why a range was abandoned. It
 // is not if the second listing lacked objects that the first and the third agree on.
 func (l LostRange) resemblesChange() bool {

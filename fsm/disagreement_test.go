@@ -82,3 +82,35 @@ func TestBaselineAfterListingsDisagree(t *testing.T) {
 		}
 	}
 }
+
+func TestPassIsReplacedOnceIfItsTasksMissKeys(t *testing.T) {
+	for name, c := range map[string]struct {
+		level, relisted int
+		third           int64 // the objects of the last listing; the scan has listed 3, and the task 2
+		wantPass        uint64
+	}{
+		"omitted by the task": {8, 0, 3, 2},
+		"a shrinking source":  {8, 0, 1, 1},
+		"already replaced":    {8, 1, 3, 1},
+		"at level 7":          {7, 0, 3, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := cut(t)
+			b.must(RaiseLevel{Level: c.level})
+			b.job("j").Relisted = c.relisted
+			for i, objects := range []int64{2, c.third} {
+				task := uint64(2 + i)
+				a := AdvanceTask{Task: task, Epoch: b.lease(task), From: []byte("b"), To: []byte("m"), Done: true}
+				a.Objects, a.Bytes, a.Digest = objects, 10*objects, digest(7)
+				if task == 2 {
+					a.Counts.Copied = objects
+				}
+				b.must(a)
+			}
+			b.must(FinishPass{Job: "j", Nonce: testNonce, Pass: 1})
+			if j := b.job("j"); j.Pass != c.wantPass || j.Verdict().Proven() {
+				t.Errorf("the job is %s in pass %d, want pass %d without a proof", j.State, j.Pass, c.wantPass)
+			}
+		})
+	}
+}

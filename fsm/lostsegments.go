@@ -85,6 +85,7 @@ const (
 	replacedForDirectory = "the job's directory has changed"
 	replacedForLostKeys  = "some of its key lists were lost"
 	replacedForOrder     = "a listing was out of order"
+	replacedForOmission  = "a listing of a key range omitted objects"
 	replacedForRetry     = "some of its failed objects are no longer at the source"
 )
 

@@ -399,7 +399,7 @@ func (ctl *passController) logEndOfPass(c fsm.FinishPass) {
 	case job != nil && job.Pass == c.Pass+1 && job.Unordered.Restarted:
 		ctl.cfg.Logger.Warn("a listing was out of order, starting a new pass with a sorted listing", "job", job.ID, "pass", job.Pass)
 	case job != nil && job.Pass == c.Pass+1 && job.Relisted > 0:
-		ctl.cfg.Logger.Warn("key lists were lost or failed objects are gone, starting a new pass to list the source again",
+		ctl.cfg.Logger.Warn("key lists were lost or tasks could not find all objects, starting a new pass to list the source again",
 			"job", job.ID, "pass", job.Pass)
 	case job != nil && job.Pass == c.Pass+1 && job.Started == c.At:
 		ctl.cfg.Logger.Info("the job or its directory changed during the pass, starting another", "job", job.ID, "pass", job.Pass)

@@ -112,6 +112,9 @@ type PassState struct {
 	PropertiesDue bool
 	// Restored is set if a lost cluster may have got further with this pass; see fsm.Job.RestoredPass.
 	Restored bool
+	// Relisted is set if this pass replaces one whose listings could not be used. Its scans cut only lists, so
+	// that no task depends on a listing of its own.
+	Relisted bool
 	// ACLsDue is fsm.Job.ACLsDue.
 	ACLsDue  bool
 	LastPass bool // see fsm.Job.InAttempt

@@ -276,7 +276,7 @@ func (s *scanRun) defersSplit() bool {
 
 // dense reports whether at least half of the given keys need work.
 func (s *scanRun) dense(stretch []scanEntry) bool {
-	if !s.ranges {
+	if !s.ranges || s.job.Relisted {
 		return false
 	}
 	work, rest := 0, 0

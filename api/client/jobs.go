@@ -153,7 +153,7 @@ type Job struct {
 
 	// Relisted counts the consecutive passes, up to and including this one, that started
 	// automatically because a key list needed by the previous pass was not available on any node, or
-	// because its retry may have missed renamed objects.
+	// because its retry or the listing of one of its ranges may have missed objects.
 	Relisted int `json:"relisted,omitempty"`
 
 	// List holds the line counts of the job's key or URL list. It is absent if the job has no list

@@ -495,7 +495,7 @@ func (r *Report) printMissing(p *Printer) {
 	}
 	if r.Job.Relisted > 0 {
 		p.Line("")
-		p.Line("this pass was started because key lists from pass %d were lost, or its retry could not find all objects; "+
+		p.Line("this pass was started because key lists from pass %d were lost, or its tasks could not find all objects; "+
 			"objects that were already copied count as skipped", r.Job.Pass-1)
 	}
 	if r.Missing.Records == 0 {

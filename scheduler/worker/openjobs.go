@@ -349,7 +349,7 @@ func stampPass(opened *transfer.Job, j *fsm.Job) {
 	opened.PassStart, opened.PrevStart, opened.PrevEnd = timeOf(j.PassClock), timeOf(j.PrevStart), timeOf(j.PrevEnd)
 	opened.PrevWrote, opened.Skew = timeOf(j.PrevWrote), time.Duration(j.SkewNanos)
 	opened.LastPass, opened.Submitted, opened.ACLsDue = j.InAttempt, timeOf(j.Submitted), j.ACLsDue
-	opened.Restored = j.RepeatsLostWork()
+	opened.Restored, opened.Relisted = j.RepeatsLostWork(), j.Relisted > 0
 	stampWatch(opened, j)
 	if opened.Filter != nil {
 		opened.Filter.PassStart = timeOf(cmp.Or(j.PassClock, j.Started))
