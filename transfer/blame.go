@@ -15,7 +15,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
-	"github.com/bucketbrigade/brigade/transfer/keyspace"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -230,7 +229,7 @@ func (t *taskRun) sampleList(ctx context.Context, visit func(*store.Object) bool
 func (t *taskRun) sampleListing(ctx context.Context, near string, visit func(*store.Object) bool) (err error) {
 	left := maxSamples
 	next := func(from string) (key string, ok bool) {
-		p := listing.NewPager(t.currentSource(), store.ListOptions{From: from, Page: 1})
+		p := listing.NewPager(t.currentSource(), store.ListOptions{From: from, Page: 1, MayOmit: true})
 		defer p.Close()
 		var o *store.Object
 		if left > 0 {
@@ -245,7 +244,7 @@ func (t *taskRun) sampleListing(ctx context.Context, near string, visit func(*st
 		}
 		return o.Key, true
 	}
-	behind := func(prefix string) string { return store.Next(prefix + keyspace.Highest) }
+	behind := func(prefix string) string { return store.Next(prefix + store.Highest) }
 	top := near
 	for ok := true; ok && top != ""; {
 		var key string

@@ -19,7 +19,7 @@ func (t *taskRun) sweepForDeleted(keys []string) *listing.Sweep {
 	case t.job.trash() != "": // The record of a deleted object names its copy in the trash.
 		return nil
 	}
-	return listing.NewSweep(t.requests.Destination(), keys)
+	return listing.NewSweep(t.requests.Destination(), keys, listing.ByListing)
 }
 
 // isDeletedAlready reports whether the result of sweepForDeleted shows that key no longer exists. It trusts

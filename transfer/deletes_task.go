@@ -614,7 +614,7 @@ func (t *taskRun) isEmptied(ctx context.Context, dir string) (empty bool, err er
 	if a := t.job.Destination.Abilities(); a.Order != store.OrderBytes || !a.ListsByKeys {
 		return false, nil
 	}
-	p := listing.NewPager(t.requests.Destination(), store.ListOptions{From: store.Next(dir), First: 1})
+	p := listing.NewPager(t.requests.Destination(), store.ListOptions{From: store.Next(dir), To: store.EndOf(dir), First: 1})
 	defer p.Close()
 	next, err := p.Peek(ctx)
 	return err == nil && (next == nil || !strings.HasPrefix(next.Key, dir)), err

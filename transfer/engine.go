@@ -421,6 +421,7 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 	defer t.earlyRead.Discard()
 	j := t.newJoiner(store.ListOptions{
 		From: t.task.From, To: t.task.To, First: listing.ShortPage, Whole: true, Since: t.job.sourceSince(),
+		MayOmit: t.copyLookup() == listing.ByQuickListing,
 	})
 	defer j.Close()
 	cleaned, keys := t.newCleaner(), &rangeKeys{t: t, j: j}
@@ -448,22 +449,27 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 	})
 }
 
-// newJoiner returns a joiner over the listings of the job's source and destination.
+// newJoiner returns a joiner over the listings of the job's source and destination. opts.MayOmit applies
+// only to the destination.
 func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
+	mayOmitCopies := opts.MayOmit
+	opts.MayOmit = false
 	opts.Show, opts.Pruner, opts.Fresh = e.listedProperties(), snapshotPruner{Filter: e.job.Filter}, e.listsFresh()
 	opts.OnDir = e.observeDirs()
 	j := &listing.Joiner{Src: listing.NewPager(e.listed(e.requests.Source()), opts)}
 	if e.job.Destination != nil && !e.job.WriteOnly {
-		// Missing a destination key is harmless: it is treated as absent, and its conditional write
-		// then fails.
-		opts.Whole, opts.Observer, opts.Pruner = false, nil, nil
-		opts.OnDir = nil
+		opts.Observer, opts.Pruner, opts.OnDir = nil, nil, nil
+		opts.Whole = opts.Whole && e.job.needsAllCopies() && !e.job.hasDirectories()
+		opts.MayOmit = mayOmitCopies && !e.job.needsAllCopies()
 		opts.Show &^= store.FeatureTags.If(!e.policy.comparesTags)
 		opts.Since = e.arrivalsSince()
 		j.Dst = listing.NewPager(e.listed(e.requests.Destination()), opts)
 	}
 	return j
 }
+
+// needsAllCopies reports whether the job draws conclusions from the destination's listing that no write confirms.
+func (job *Job) needsAllCopies() bool { return job.Type == TypeVerify || job.Deletes != nil }
 
 // listed restricts the listings of s to the job's SingleKey, if it has one.
 func (e *taskEnv) listed(s request.Store) request.Store {

@@ -103,7 +103,7 @@ func (f *excludedCopyFinder) meetLine(ctx context.Context, key string) error {
 // decide that, it stats the copy of key.
 func (f *excludedCopyFinder) probe(ctx context.Context, dir, key string) (bool, error) {
 	if a := f.t.job.Destination.Abilities(); a.CanSeek() {
-		opts := store.ListOptions{From: store.Next(dir), To: dir[:len(dir)-1] + "0", Page: probedEntries}
+		opts := store.ListOptions{From: store.Next(dir), To: store.EndOf(dir), Page: probedEntries}
 		pager := listing.NewPager(f.t.requests.Destination(), opts)
 		defer pager.Close()
 		for range probedEntries {

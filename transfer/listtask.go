@@ -194,10 +194,14 @@ func (t *taskRun) newRefresher(lines *taskLines) *itemRefresher {
 		return f
 	}
 	if !t.job.WriteOnly {
-		f.dst = listing.NewLookup(t.requests.Destination(), lines.keys, t.job.SingleKey == nil)
+		f.dst = listing.NewLookup(t.requests.Destination(), lines.keys, t.copyLookup())
 	}
 	if t.task.Retry {
-		f.src = listing.NewLookup(t.requests.Source(), lines.keys, t.job.SingleKey == nil)
+		how := listing.ByListing
+		if t.job.SingleKey != nil {
+			how = listing.ByStat
+		}
+		f.src = listing.NewLookup(t.requests.Source(), lines.keys, how)
 	}
 	return f
 }

@@ -27,9 +27,9 @@ func (t *taskRun) newListSweeper(keys []string) *listSweeper {
 	if t.job.Histories != nil || t.job.Order.ConfirmsByStat() {
 		return nil
 	}
-	s := &listSweeper{t: t, src: listing.NewSweep(t.requests.Source(), keys)}
+	s := &listSweeper{t: t, src: listing.NewSweep(t.requests.Source(), keys, listing.ByQuickListing)} // A Stat follows.
 	if !t.job.WriteOnly {
-		s.dst = listing.NewSweep(t.requests.Destination(), keys)
+		s.dst = listing.NewSweep(t.requests.Destination(), keys, t.copyLookup())
 	}
 	return s
 }
@@ -68,6 +68,20 @@ func (s *listSweeper) close() {
 		s.src.Close()
 		s.dst.Close()
 	}
+}
+
+// copyLookup returns the method by which a task looks for the existing copies of its keys. A copy that a
+// quick listing omits is found by the conditional write that follows, or by the check that replaces that.
+func (t *taskRun) copyLookup() listing.Method {
+	switch {
+	case t.job.SingleKey != nil:
+		return listing.ByStat
+	case t.traits.ReadOnly: // No write follows.
+		return listing.ByListing
+	case proof.HidingOf(t.job.Destination) == store.HidesChildren: // The write could hide an omitted key.
+		return listing.ByListing
+	}
+	return listing.ByQuickListing
 }
 
 // mustKeepChildren reports whether the task's writes could hide keys below them.

@@ -131,7 +131,7 @@ func TestATaskThatIsTakenOverListsNoMoreThanBefore(t *testing.T) {
 
 func TestASweepShowsThatTheLastKeyHidesNothing(t *testing.T) {
 	s := newScene(t, func(s *scene) { s.sides[theDst].Key = "k391" })
-	sweep := listing.NewSweep(s.requests.Destination(), formattedKeys("k%02d", 40))
+	sweep := listing.NewSweep(s.requests.Destination(), formattedKeys("k%02d", 40), listing.ByListing)
 	defer sweep.Close()
 	if o, known, err := sweep.Find(s.ctx, "k39"); o != nil || !known || err != nil {
 		t.Fatalf("Find() = %v, %v, %v; want a key that is known to be absent", o, known, err)

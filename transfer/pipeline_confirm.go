@@ -12,8 +12,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// listingTries is the number of times a listing is read before a key counts as missing. Listings
-// may lag behind writes.
+// listingTries is the number of times a complete listing is read before a key counts as missing.
+// Listings may lag behind writes.
 const listingTries = 3
 
 // checkWritten searches for every object that the batch wrote in a fresh listing of the destination.
@@ -27,17 +27,22 @@ func (p *pipeline) checkWritten(ctx context.Context, b *batch) error {
 	if p.job.Move != nil {
 		missing = slices.DeleteFunc(slices.Clone(missing), func(w written) bool { return w.mayBeAbsent(p.job.Move.Handoff) })
 	}
+	missing, err := p.findWritten(ctx, b, missing, listing.ByQuickListing)
+	if err != nil {
+		return err
+	}
 	for try := 1; len(missing) > 0 && try <= listingTries; try++ {
-		if try > 1 && !p.job.Order.SwitchIfKnown() {
+		if !p.job.Order.SwitchIfKnown() && try > 1 {
 			if err := p.engine.Sleep(ctx, time.Duration(try-1)*listing.LagPause); err != nil {
 				return err
 			}
 		}
+		how := listing.ByListing
 		if try == listingTries {
 			p.job.Order.Probe(ctx, p.requests.Destination())
+			how = listing.ByPrefix
 		}
-		var err error
-		if missing, err = p.findWritten(ctx, b, missing); err != nil {
+		if missing, err = p.findWritten(ctx, b, missing, how); err != nil {
 			return err
 		}
 	}
@@ -59,21 +64,28 @@ func (w written) mayBeAbsent(handoff bool) bool {
 
 // findWritten looks up the written keys and returns those that were not found. It marks keys that
 // were found but differ as failed.
-func (p *pipeline) findWritten(ctx context.Context, b *batch, wrote []written) (missing []written, err error) {
+func (p *pipeline) findWritten(
+	ctx context.Context, b *batch, wrote []written, how listing.Method,
+) (missing []written, err error) {
+	if len(wrote) == 0 {
+		return nil, nil
+	}
 	keys := make([]string, len(wrote))
 	for i := range wrote {
 		keys[i] = wrote[i].Key
 	}
 	// A listing of scattered keys would return mostly other keys.
-	mayList := p.job.SingleKey == nil && !p.traits.Scattered && !p.job.Order.ConfirmsByStat()
-	l := listing.NewLookup(p.requests.Destination(), keys, mayList)
+	if p.job.SingleKey != nil || p.traits.Scattered || p.job.Order.ConfirmsByStat() {
+		how = listing.ByStat
+	}
+	l := listing.NewLookup(p.requests.Destination(), keys, how)
 	defer func() { l.Close() }()
 	for i := range wrote {
 		w := &wrote[i]
 		o, err := l.Find(ctx, keys[i])
 		if err != nil && p.job.Order.SwitchToStat(err) {
 			l.Close()
-			l = listing.NewLookup(p.requests.Destination(), keys[i:], false)
+			l = listing.NewLookup(p.requests.Destination(), keys[i:], listing.ByStat)
 			o, err = l.Find(ctx, keys[i])
 		}
 		if listing.IsObjectError(err) {

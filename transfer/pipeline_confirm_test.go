@@ -13,7 +13,7 @@ func TestCheckWritten(t *testing.T) {
 	noPause := func(s *scene) { s.bench.n.Sleep = func(context.Context, time.Duration) error { return ErrStopped } }
 	sceneRows{
 		{"listed as written", theDst.gets(1, "list"), true},
-		{"missing", given(theDst.isMissing, theDst.gets(listingTries, "list")), false},
+		{"missing", given(theDst.isMissing, theDst.gets(1+listingTries, "list")), false},
 		{"missing, and stat fails", given(theDst.isMissing, theDst.fails("stat")), false},
 		{"missing, and fenced", given(theDst.isMissing, theDst.returns("stat", ErrFenced)), ErrFenced},
 		{"verify: none", given(theDst.isMissing, verifyBy("none")), true},

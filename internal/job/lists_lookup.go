@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -56,7 +55,7 @@ func listsPrefix(ctx context.Context, s store.Source, prefix string) (bool, erro
 	if a := s.Abilities(); !a.ListsByKeys || a.Order != store.OrderBytes {
 		return false, errNoRanges
 	}
-	lister := s.List(store.ListOptions{From: listing.JustBefore(prefix), Page: 1})
+	lister := s.List(store.ListOptions{From: store.JustBefore(prefix), Prefix: prefix, Page: 1})
 	defer lister.Close()
 	for {
 		page, err := lister.Next(ctx)

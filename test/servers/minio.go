@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,6 +24,14 @@ func StartMinIO(t testing.TB) *S3Server {
 	t.Helper()
 	return startMinIOWith(t)
 }
+
+// StartMinIOWithSets is like StartMinIO, for a server with two erasure sets of two drives each.
+func StartMinIOWithSets(t testing.TB) *S3Server {
+	t.Helper()
+	return startMinIOWith(t, twoSets, "MINIO_CI_CD=1") // The drives are on the root file system.
+}
+
+const twoSets = "MINIO_ERASURE_SET_DRIVE_COUNT=2"
 
 // The programs of earlier MinIO releases. Only the nightly suite has MinIO2024.
 const (
@@ -114,7 +123,11 @@ func (s *S3Server) startMinIO(path, certs string, more ...string) error {
 		url, certs = "http://"+addr, filepath.Join(home, "certs")
 	}
 	env := append(s.minioVariables(), "HOME="+home)
-	p, err := startProcess(path, []string{"server", s.Dir, "--address", addr, "--quiet", "--certs-dir", certs}, append(env, more...))
+	drives := s.Dir
+	if slices.Contains(more, twoSets) {
+		drives = filepath.Join(s.Dir, "{1...4}")
+	}
+	p, err := startProcess(path, []string{"server", drives, "--address", addr, "--quiet", "--certs-dir", certs}, append(env, more...))
 	if err != nil {
 		return err
 	}

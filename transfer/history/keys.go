@@ -116,7 +116,9 @@ func (k *Keys) cached(o *store.Object) *versions.History {
 
 // List implements store.Source.
 func (k *Keys) List(opts store.ListOptions) store.Lister {
-	scanner := versions.NewScanner(k.versioned, versions.Options{From: opts.From, To: opts.To, Show: opts.Show})
+	scanner := versions.NewScanner(k.versioned, versions.Options{
+		From: opts.From, To: opts.To, First: opts.First, Whole: opts.Whole, Show: opts.Show,
+	})
 	return &keyLister{keys: k, scanner: scanner, max: cmp.Or(opts.Page, maxPageKeys)}
 }
 

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
@@ -106,7 +105,7 @@ func (r *Replay) fetchShared(ctx context.Context, s *sharedListings) (err error)
 		}
 	}()
 	opts := r.destinationOptions(entries)
-	opts.From = listing.JustBefore(page.from)
+	opts.From = store.JustBefore(page.from)
 	page.histories, page.ended, err = versions.ReadPage(ctx, r.Stores.Destination, opts)
 	return err
 }

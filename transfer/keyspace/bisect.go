@@ -20,10 +20,6 @@ type bisector struct {
 	err    error // the error from a probe, which ends the search early
 }
 
-// Highest is the highest Unicode character. Appended to a prefix, it sorts after the keys with that
-// prefix.
-const Highest = "\U0010FFFF"
-
 const (
 	maxProbes = 24 // the maximum number of requests per search
 	precision = 4  // the search for the highest key stops when 1/precision of the range is uncertain
@@ -70,7 +66,7 @@ func (h *bisector) limit(ctx context.Context) (text, last string) {
 	short, long := 0, len(prefixes)
 	for short+1 < long {
 		mid := (short + long) / 2
-		if h.above(ctx, prefixes[mid]+Highest, "") == "" {
+		if h.above(ctx, prefixes[mid]+store.Highest, "") == "" {
 			short = mid
 		} else {
 			long = mid
@@ -79,7 +75,7 @@ func (h *bisector) limit(ctx context.Context) (text, last string) {
 	if h.err != nil {
 		return "", ""
 	}
-	return prefixes[short] + Highest, ""
+	return prefixes[short] + store.Highest, ""
 }
 
 // prefixesOf returns the prefixes of key that end on character boundaries, starting with the empty
@@ -187,7 +183,7 @@ func betweenRunes(low, high string, n int) (text string, ok bool) {
 		return "", false
 	}
 	// keep low's character and go above the rest of low
-	rest, ok := betweenBytes(low[n+size:], Highest, 0)
+	rest, ok := betweenBytes(low[n+size:], store.Highest, 0)
 	text = low[:n+size] + rest
 	return text, ok && text < high
 }

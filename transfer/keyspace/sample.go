@@ -77,7 +77,7 @@ const (
 func (s *Sampler) Estimate() float64 {
 	last, bounded := store.After(s.stop)
 	if !bounded {
-		last = cmp.Or(s.Top, Highest)
+		last = cmp.Or(s.Top, store.Highest)
 	}
 	g := s.nextGap(last, commonPrefixLen(s.low, last))
 	return min(g.keys(), maxKeys)
@@ -168,7 +168,7 @@ func (s *Sampler) findGaps(ctx context.Context) error {
 	if !s.learn(found) {
 		return errNoScale
 	}
-	end := s.low[:longest] + Highest
+	end := s.low[:longest] + store.Highest
 	if longest == shortest && bounded {
 		end = last
 	}
@@ -179,7 +179,7 @@ func (s *Sampler) findGaps(ctx context.Context) error {
 			continue
 		}
 		base := commonPrefixLen(keys[0], s.low)
-		end := s.low[:base] + Highest
+		end := s.low[:base] + store.Highest
 		if base <= shortest && bounded {
 			end = last
 		}
@@ -213,7 +213,7 @@ func (s *Sampler) ends(ctx context.Context, shortest, longest int) (map[int][]st
 	for {
 		positions := make([]string, len(lengths))
 		for i, k := range lengths {
-			positions[i] = s.low[:k] + Highest
+			positions[i] = s.low[:k] + store.Highest
 		}
 		responses, err := s.probe(ctx, positions)
 		if err != nil {

@@ -54,9 +54,10 @@ func FindDenied(ctx context.Context, s request.Store, key string, denied error, 
 	return *o, nil
 }
 
-// PageAt returns the first page of PagerAt, which may be empty. It does not retry.
+// PageAt returns the first page of PagerAt, which may be empty or omit keys. It does not retry.
 func PageAt(ctx context.Context, s request.Store, key string, n int) ([]store.Object, error) {
 	p := PagerAt(s, key, n)
+	p.opts.MayOmit = true
 	defer p.Close()
 	page, err := p.next(ctx)
 	if errors.Is(err, io.EOF) {
@@ -70,5 +71,5 @@ func PageAt(ctx context.Context, s request.Store, key string, n int) ([]store.Ob
 
 // PagerAt returns a pager whose listing starts at or just before key. Its pages have up to n keys.
 func PagerAt(s request.Store, key string, n int) *Pager {
-	return NewPager(s, store.ListOptions{From: JustBefore(key), Page: n})
+	return NewPager(s, store.ListOptions{From: store.JustBefore(key), Page: n})
 }

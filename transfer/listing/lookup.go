@@ -4,10 +4,8 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/stack"
-	"github.com/bucketbrigade/brigade/transfer/keyspace"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -16,7 +14,7 @@ import (
 // and uses Stat where they are sparse and on file systems.
 type Lookup struct {
 	s    request.Store
-	list bool
+	how  Method
 	to   string   // the bound just after the last key
 	keys []string // the keys that have not been looked up yet
 	p    *Pager
@@ -44,12 +42,28 @@ const (
 // maxSkipped is how many other keys a lookup lists before it stats the wanted key instead.
 const maxSkipped = 1000
 
-// NewLookup returns a Lookup for keys, which must be in ascending order. If mayList is false, it
-// uses only Stat.
-func NewLookup(s request.Store, keys []string, mayList bool) *Lookup {
-	a := s.Raw.Abilities()
-	list := mayList && a.ListsByKeys && a.Order == store.OrderBytes
-	return &Lookup{s: s, list: list, to: store.Next(keys[len(keys)-1]), keys: keys}
+// Method is the way in which a Lookup or a Sweep finds keys.
+type Method int
+
+// The methods. A store that cannot list from any key always gets ByStat.
+const (
+	ByStat         Method = iota
+	ByListing             // a key that is not found does not exist
+	ByQuickListing        // a key that is not found may exist; see store.ListOptions.MayOmit
+	ByPrefix              // each key is the prefix of a listing of its own, which need not start after a key
+)
+
+// limitedTo returns the method that replaces m for a store.
+func (m Method) limitedTo(s request.Store) Method {
+	if a := s.Raw.Abilities(); !a.ListsByKeys || a.Order != store.OrderBytes {
+		return ByStat
+	}
+	return m
+}
+
+// NewLookup returns a Lookup for keys, which must be in ascending order.
+func NewLookup(s request.Store, keys []string, how Method) *Lookup {
+	return &Lookup{s: s, how: how.limitedTo(s), to: store.Next(keys[len(keys)-1]), keys: keys}
 }
 
 // Find returns the object at key, or nil if the store does not have it. An error for which
@@ -57,11 +71,16 @@ func NewLookup(s request.Store, keys []string, mayList bool) *Lookup {
 func (l *Lookup) Find(ctx context.Context, key string) (*store.Object, error) {
 	i, _ := slices.BinarySearch(l.keys, key)
 	l.keys = l.keys[i:]
-	if !l.list {
+	if l.how == ByStat {
 		return l.statMany(ctx, key)
 	}
+	if l.how == ByPrefix {
+		return find(ctx, l.s, key)
+	}
 	if l.p == nil { // the page size allows for unrelated keys among the requested ones
-		l.p = NewPager(l.s, store.ListOptions{From: before(key), To: l.to, First: len(l.keys) + ShortPage})
+		l.p = NewPager(l.s, store.ListOptions{
+			From: store.Before(key), To: l.to, First: len(l.keys) + ShortPage, MayOmit: l.how == ByQuickListing,
+		})
 	}
 	for range maxSkipped {
 		o, err := l.p.Peek(ctx)
@@ -184,16 +203,6 @@ func (l *Lookup) Close() {
 	}
 }
 
-// before returns a bound at or just below key from which to start a listing. It is the successor of
-// key without its last character, so only keys with that prefix lie between the bound and key.
-func before(key string) string {
-	_, size := utf8.DecodeLastRuneInString(key)
-	if size >= len(key) {
-		return ""
-	}
-	return store.Next(key[:len(key)-size])
-}
-
 // Contains reports whether a key appears in the listing of a store that can list from any key.
 func Contains(ctx context.Context, s request.Store, key string) (bool, error) {
 	o, err := find(ctx, s, key)
@@ -202,7 +211,7 @@ func Contains(ctx context.Context, s request.Store, key string) (bool, error) {
 
 // find is a FindFunc that sends a new request for each key.
 func find(ctx context.Context, s request.Store, key string) (*store.Object, error) {
-	near := NewPager(s, store.ListOptions{From: JustBefore(key), To: store.Next(key), Page: 1})
+	near := NewPager(s, store.ListOptions{From: store.JustBefore(key), To: store.Next(key), Prefix: key, Page: 1})
 	defer near.Close()
 	for {
 		o, err := near.Peek(ctx)
@@ -211,18 +220,4 @@ func find(ctx context.Context, s request.Store, key string) (*store.Object, erro
 		}
 		near.Take()
 	}
-}
-
-// JustBefore returns a synthetic bound that is below key but above nearly all smaller keys. It is
-// only suitable for starting a listing.
-func JustBefore(key string) string {
-	last, size := utf8.DecodeLastRuneInString(key)
-	if size <= 1 && last == utf8.RuneError || last <= ' ' {
-		return before(key)
-	}
-	last--
-	if !utf8.ValidRune(last) { // skip the surrogate range
-		last = '\uD7FF'
-	}
-	return store.Next(key[:len(key)-size] + string(last) + keyspace.Highest)
 }

@@ -75,7 +75,7 @@ func TestLookupsByStatGoTogether(t *testing.T) {
 		s.has[key] = i%3 != 0
 	}
 	s.fail = keys[10]
-	l := NewLookup(request.Plain(s).Source(), keys, true)
+	l := NewLookup(request.Plain(s).Source(), keys, ByListing)
 	defer l.Close()
 	for i, key := range keys {
 		if i == 20 || i == statAhead+3 {
@@ -105,25 +105,12 @@ func TestLookupsByStatGoTogether(t *testing.T) {
 func TestLookupsOutOfOrder(t *testing.T) {
 	s := &statStore{has: map[string]bool{"a": true, "b": true, "d": true}}
 	keys := []string{"d", "a", "c", "b"}
-	l := NewLookup(request.Plain(s).Source(), slices.Clone(keys), true)
+	l := NewLookup(request.Plain(s).Source(), slices.Clone(keys), ByListing)
 	defer l.Close()
 	for _, key := range keys {
 		if o, err := l.Find(t.Context(), key); err != nil || (o != nil) != s.has[key] || o != nil && o.Key != key {
 			t.Errorf("Find(%q) = %v, %v, want found = %v and no error", key, o, err, s.has[key])
 		}
-	}
-}
-
-// TestBoundsJustBefore: the bound lies below its key and above the keys in front of it.
-func TestBoundsJustBefore(t *testing.T) {
-	for _, key := range []string{"a", "b/c", "k000001000", "é", "\ue000", "\U00010000", "\x01", "\x00", "", " ", "a\xff", "\xff", "x\U0010FFFF"} {
-		bound := JustBefore(key)
-		if bound > key {
-			t.Errorf("%q: the bound %q is behind it", key, bound)
-		}
-	}
-	if bound := JustBefore("k000001000"); bound <= "k0000009999" || bound <= "k00000099\U0010FFF0" {
-		t.Errorf("%q is far before the key", bound)
 	}
 }
 
@@ -159,7 +146,7 @@ func TestEachDirectoryIsOpenedByFewCursors(t *testing.T) {
 		keys = append(keys, fmt.Sprintf("%02d/%04d", i/files, i))
 		s.has[keys[i]] = i%3 != 0
 	}
-	l := NewLookup(request.Plain(s).Source(), keys, true)
+	l := NewLookup(request.Plain(s).Source(), keys, ByListing)
 	defer l.Close()
 	for _, key := range keys {
 		if o, err := l.Find(t.Context(), key); err != nil || (o != nil) != s.has[key] {

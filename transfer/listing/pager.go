@@ -101,7 +101,8 @@ func (p *Pager) advanced() int64 {
 // next reads a page from the lister. After an error it closes the lister, unless that can resume by
 // itself, and the following call opens a new one after the last key.
 func (p *Pager) next(ctx context.Context) ([]store.Object, error) {
-	if p.lister == nil {
+	isFirst := p.lister == nil
+	if isFirst {
 		opts := p.opts
 		opts.Steps = &p.steps
 		if p.hasLast {
@@ -109,7 +110,7 @@ func (p *Pager) next(ctx context.Context) ([]store.Object, error) {
 		}
 		p.lister = p.Source.Raw.List(opts)
 	}
-	if !p.Source.Raw.Abilities().ListsByKeys {
+	if isFirst && !p.opts.MayOmit || !p.Source.Raw.Abilities().ListsByKeys {
 		defer p.keepAlive()()
 	}
 	page, err := p.Source.NextPage(ctx, p.lister)
@@ -126,9 +127,10 @@ func (p *Pager) next(ctx context.Context) ([]store.Object, error) {
 	return page, nil
 }
 
-// keepAlive periodically reports progress to the lease until stop is called. A directory walk
-// returns no page until it has read and sorted a whole directory, which may take longer than a task
-// is allowed to stall. A file system must show that the walk moves, because its calls may hang for ever.
+// keepAlive periodically reports progress to the lease until stop is called. A directory walk returns
+// no page until it has read and sorted a whole directory, and a bucket's listing may have to read the
+// keys before its start. Either may take longer than a task is allowed to stall.
+// A file system must show that the walk moves, because its calls may hang for ever.
 func (p *Pager) keepAlive() (stop func()) {
 	lease, steps := p.Source.Client().Lease(), p.steps.Load()
 	if _, ok := lease.(limit.MovedLease); !ok {
@@ -316,7 +318,7 @@ func (p *Pager) Divide(n int, least time.Duration) []string {
 // KeysAbove returns a function that lists the first keys of a store above a position and below stop.
 func KeysAbove(from request.Store, stop string) keyspace.ListFunc {
 	return func(ctx context.Context, position string, n int) (keys []string, err error) {
-		p := NewPager(from, store.ListOptions{From: store.Next(position), To: stop, Page: n})
+		p := NewPager(from, store.ListOptions{From: store.Next(position), To: stop, Page: n, MayOmit: true})
 		defer p.Close()
 		switch err := p.Fill(ctx); {
 		case errors.Is(err, io.EOF):

@@ -30,16 +30,12 @@ type Sweep struct {
 }
 
 // NewSweep returns a Sweep for keys, or nil if they are too few, or the store cannot list from any key.
-func NewSweep(s request.Store, keys []string) *Sweep {
-	a := s.Raw.Abilities()
-	switch {
-	case len(keys) < keysPerListing, !slices.IsSorted(keys):
-		return nil
-	case !a.ListsByKeys, a.Order != store.OrderBytes:
+func NewSweep(s request.Store, keys []string, how Method) *Sweep {
+	if len(keys) < keysPerListing || !slices.IsSorted(keys) || how.limitedTo(s) == ByStat {
 		return nil
 	}
 	end := keys[len(keys)-1] + "0" // "0" follows "/", so the keys below the last one are included.
-	return &Sweep{s: s, opts: store.ListOptions{To: end, First: len(keys) + ShortPage}}
+	return &Sweep{s: s, opts: store.ListOptions{To: end, First: len(keys) + ShortPage, MayOmit: how == ByQuickListing}}
 }
 
 // Find returns the listing's entry for key, which is nil if there is none. If known is false, the caller
@@ -54,7 +50,7 @@ func (w *Sweep) Find(ctx context.Context, key string) (o *store.Object, known bo
 		}
 		if !started { // The next page may be far from the key.
 			w.Close()
-			w.opts.From = JustBefore(key)
+			w.opts.From = store.JustBefore(key)
 			w.p = NewPager(w.s, w.opts)
 		}
 		w.listings++

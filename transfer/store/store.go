@@ -265,7 +265,7 @@ type ListOptions struct {
 	// upper bound.
 	To   string
 	Page int // the maximum number of keys per page; 0 lets the store choose
-	// Prefix is a hint that there are few keys between From and To, and that all begin with it.
+	// Prefix is a hint that only keys that begin with it are needed. Unless Page is set, they must be few.
 	Prefix string
 	// First is a hint for the size of the first page, for when few keys are expected before To. 0
 	// means the same as Page.
@@ -273,6 +273,9 @@ type ListOptions struct {
 	// Whole is a hint that no key may be missed. A paged listing then makes one extra request to
 	// check that nothing follows the server's last page.
 	Whole bool
+	// MayOmit is set if the caller relies only on the keys that it gets, or confirms in another way that
+	// a key is absent. The listing may then start after a key on any server, with a single request.
+	MayOmit bool
 	// Since is a hint for file systems. If a directory was moved into place after this time, its
 	// contents are listed with Written set to the time of the move.
 	Since time.Time
@@ -621,21 +624,6 @@ func (c Capabilities) CanSeek() bool {
 // MTimeKey is the user metadata key for the source's modification time, in fractional Unix seconds.
 // The format is the same as rclone's (https://rclone.org/s3/#modification-times-and-hashes).
 const MTimeKey = "mtime"
-
-// Next returns the successor of key in byte order, which is the smallest string greater than key.
-func Next(key string) string { return key + "\x00" }
-
-// After is the inverse of Next, for stores whose listings start after a given key. It returns false
-// for the empty bound, which has no predecessor.
-func After(bound string) (string, bool) {
-	if bound == "" {
-		return "", false
-	}
-	if n := len(bound) - 1; bound[n] == 0 {
-		return bound[:n], true
-	}
-	return bound, true
-}
 
 // VersionOf returns a string that identifies an object's version: its ETag or, if it has none, its
 // size and modification time.

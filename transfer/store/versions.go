@@ -55,7 +55,7 @@ type VersionSource interface {
 	Source
 	// VersionState reads the bucket's versioning state. A denied request is an error.
 	VersionState(ctx context.Context) (VersionState, error)
-	// ListVersions fetches one page with one request.
+	// ListVersions fetches one page.
 	ListVersions(ctx context.Context, q VersionQuery) (VersionPage, error)
 	// AtVersion returns a view of the store in which Stat, Open, Detail, Restore and StatPart
 	// address the given version of key. It sends no request and need not be closed. Other keys are

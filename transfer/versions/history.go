@@ -26,6 +26,8 @@ const (
 type Options struct {
 	From, To string         // a Scanner lists the keys in [From, To); "" means no bound
 	Page     int            // the number of entries per request; 0 means 1,000
+	First    int            // see store.ListOptions.First
+	Whole    bool           // see store.ListOptions.Whole
 	Show     store.Features // see store.VersionQuery.Show
 	// Call makes one request, and may add retries and hooks. If it is nil, each request is made once.
 	Call func(ctx context.Context, request func(context.Context) error) error

@@ -50,8 +50,10 @@ func NewScanner(source store.VersionSource, opts Options) *Scanner {
 	c := newClient(source, opts)
 	s := &Scanner{
 		client: c, opts: opts, floor: opts.From, query: store.VersionQuery{Max: c.page},
-		current: currentKeys{client: c, opts: store.ListOptions{From: opts.From, To: opts.To, Page: c.page}},
-		idle:    map[store.VersionQuery]bool{}, recovered: map[string]bool{},
+		current: currentKeys{client: c, opts: store.ListOptions{
+			From: opts.From, To: opts.To, Page: c.page, First: opts.First, Whole: opts.Whole,
+		}},
+		idle: map[store.VersionQuery]bool{}, recovered: map[string]bool{},
 	}
 	s.query.KeyMarker, _ = store.After(opts.From)
 	if opts.From != "" && s.query.KeyMarker == opts.From {

@@ -241,7 +241,7 @@ func (s *Snapshot) StatPart(ctx context.Context, key, etag string, number int) (
 // List implements store.Source.
 func (s *Snapshot) List(opts store.ListOptions) store.Lister {
 	// A page of entries may hold few keys, so a small page would only add requests.
-	scanner := NewScanner(s.source, Options{From: opts.From, To: opts.To})
+	scanner := NewScanner(s.source, Options{From: opts.From, To: opts.To, First: opts.First, Whole: opts.Whole})
 	return &snapshotLister{snapshot: s, scanner: scanner, max: cmp.Or(opts.Page, maxPage)}
 }
 

@@ -84,7 +84,7 @@ func (b *Bucket) listAcrossPrefixes(ctx context.Context) (keys []string, all boo
 // listPage returns the keys of the objects in one page, and its last key if another page may follow.
 func (b *Bucket) listPage(ctx context.Context, from string) (keys []string, last string, err error) {
 	err = b.retry(ctx, func() error {
-		lister := b.store.List(store.ListOptions{From: from, Page: samplePageSize})
+		lister := b.store.List(store.ListOptions{From: from, Page: samplePageSize, MayOmit: true})
 		defer lister.Close()
 		page, err := lister.Next(ctx)
 		if err != nil {

@@ -42,7 +42,9 @@ func (m *mover) clearBelow(ctx context.Context, dir string, prune bool) (empty b
 	if a := m.source.Raw.Abilities(); a.Order != store.OrderBytes || !a.ListsByKeys {
 		return false, nil
 	}
-	p := listing.NewPager(m.source, store.ListOptions{From: store.Next(dir), First: 1, Page: listing.ShortPage})
+	p := listing.NewPager(m.source, store.ListOptions{
+		From: store.Next(dir), To: store.EndOf(dir), First: 1, Page: listing.ShortPage,
+	})
 	defer p.Close()
 	var open []string // the markers that enclose the next key
 	for {

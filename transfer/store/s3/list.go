@@ -17,27 +17,72 @@ import (
 
 // List implements store.Source.
 func (s *Store) List(opts store.ListOptions) store.Lister {
+	q := listQuery{store: s, prefix: s.prefix + s.narrowPrefix(opts), show: opts.Show, mayOmit: opts.MayOmit}
+	after, _ := store.After(opts.From)
 	listing := &wire.Listing{
 		Log:    s.cfg.Diagnostics.Log,
-		Prefix: s.prefix, PageSize: pageSize, Object: s.listed, Order: s.listOrder,
-		Fetch: func(ctx context.Context, token, after string, keys int) (*wire.Page, error) {
-			page, err := s.listPage(ctx, s.prefix+opts.Prefix, token, after, keys, opts.Show)
-			if err == nil && opts.Show != 0 {
-				s.describePage(ctx, page, opts.Show)
-			}
-			return page, err
-		},
-		Wrap: func(ctx context.Context, err error) error { return s.wrap(ctx, "list", "", err) },
-		V1:   &wire.V1Fallback{TokenPrefix: v1TokenPrefix, Adopt: func() { s.reads.firstVersion.Store(true) }},
+		Prefix: s.prefix, PageSize: pageSize, Object: s.listed, Order: s.listOrder, Fetch: q.fetch,
+		Wrap:     func(ctx context.Context, err error) error { return s.wrap(ctx, "list", "", err) },
+		V1:       &wire.V1Fallback{TokenPrefix: v1TokenPrefix, Adopt: func() { s.reads.firstVersion.Store(true) }},
+		Seeks:    !s.isPublicCloud() && !opts.MayOmit && s.prefix+after > q.prefix,
+		Narrowed: q.prefix != s.prefix,
 	}
-	if opts.Prefix != "" {
+	if opts.Prefix != "" && opts.Page == 0 {
 		listing.Order = wire.ListNone // Sorting a few keys is cheap, and works on every server.
 	}
-	isShortRange := opts.To != "" && opts.First > 0
-	listing.AvoidsToken = func(pages int, latest []store.Object) bool {
-		return s.isMinIO() && avoidsMinIOToken(isShortRange, pages, latest)
+	if s.isMinIO() {
+		adaptToMinIO(listing, opts)
 	}
 	return listing.List(opts)
+}
+
+// narrowPrefix returns a prefix of all keys that a listing needs, or "". If that is where the listing
+// begins, it need not start after a key.
+func (s *Store) narrowPrefix(opts store.ListOptions) string {
+	after, _ := store.After(opts.From)
+	coversOneDirectory := strings.HasSuffix(after, "/") && opts.To != "" && opts.To <= store.EndOf(after)
+	if opts.Prefix == "" && coversOneDirectory && s.listOrder != wire.ListNone {
+		return wire.ValidPrefix(after)
+	}
+	return wire.ValidPrefix(opts.Prefix)
+}
+
+// listQuery holds the parameters that all pages of a listing share.
+type listQuery struct {
+	store   *Store
+	prefix  string // includes the store's prefix
+	show    store.Features
+	mayOmit bool // see store.ListOptions.MayOmit
+}
+
+// fetch implements wire.Listing.Fetch.
+func (q listQuery) fetch(ctx context.Context, token, after string, keys int) (*wire.Page, error) {
+	page, err := q.fetchNarrow(ctx, token, after, keys)
+	if store.IsDenied(err) && after != "" { // A policy may allow only the location's own prefix.
+		page, err = q.store.listPage(ctx, q.store.prefix, token, after, keys, q.show)
+	}
+	if err == nil && q.show != 0 {
+		q.store.describePage(ctx, page, q.show)
+	}
+	return page, err
+}
+
+// fetchNarrow fetches a page with requests for the listing's prefix, or for longer ones.
+func (q listQuery) fetchNarrow(ctx context.Context, token, after string, keys int) (page *wire.Page, err error) {
+	s := q.store
+	isNarrowed := q.prefix != s.prefix
+	if isNarrowed && after <= q.prefix {
+		after, keys = "", max(keys, minPrefixKeys)
+	}
+	if token == "" && !q.mayOmit {
+		page, err = s.listAfter(ctx, q.prefix, after, keys, q.show)
+	} else {
+		page, err = s.listPage(ctx, q.prefix, token, after, keys, q.show)
+	}
+	if isNarrowed && isInvalidName(err) {
+		return &wire.Page{}, nil
+	}
+	return page, err
 }
 
 // v1TokenPrefix marks the continuation tokens of ListObjects (V1). It lets a listing in progress

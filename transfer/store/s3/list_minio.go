@@ -2,8 +2,10 @@ package s3
 
 import (
 	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
 
 // At a listing's first continuation token, MinIO starts to copy the metadata of the whole rest of the bucket to
@@ -12,7 +14,7 @@ import (
 // https://github.com/minio/minio/blob/RELEASE.2025-01-20T14-49-07Z/cmd/metacache-server-pool.go.
 //
 // A page that starts after a key avoids both, but MinIO then reads and sorts the names in each directory above
-// that key again.
+// that key again. It also needs the care that list_climb.go describes.
 
 const (
 	// maxPagesByKey limits the pages that start after a key. A longer listing gains from the cache.
@@ -20,7 +22,23 @@ const (
 	// minKeysPerName is the number of keys per name in a directory from which reading the names again costs
 	// little beside reading the keys' metadata.
 	minKeysPerName = 10
+	// minioTokenLife is well within the three minutes for which MinIO keeps an unused cache. Afterwards it
+	// treats a token like a key to start after.
+	minioTokenLife = time.Minute
 )
+
+// adaptToMinIO lets a listing do without tokens, unless it is long and nothing else would notice a missing key.
+func adaptToMinIO(listing *wire.Listing, opts store.ListOptions) {
+	listing.TokenLife = minioTokenLife
+	if opts.Whole && opts.First == 0 {
+		return
+	}
+	isShortRange := opts.To != "" && opts.First > 0
+	listing.Seeks = false
+	listing.AvoidsToken = func(pages int, latest []store.Object) bool {
+		return avoidsMinIOToken(isShortRange, pages, latest)
+	}
+}
 
 // avoidsMinIOToken implements wire.Listing.AvoidsToken for MinIO. A short range is that of a task, which would
 // leave nearly all of the cache unread.

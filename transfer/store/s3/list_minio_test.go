@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"sort"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -37,7 +38,7 @@ func TestShortRangesOfMinIOAvoidContinuationTokens(t *testing.T) {
 			w.Header().Set("Server", c.server)
 			list(w, r)
 		})
-		keys, err := listAll(t.Context(), s.List(c.opts))
+		keys, err := listAll(t.Context(), checked(t, s).List(c.opts))
 		if err != nil || !slices.Equal(keys, all[:c.keys]) {
 			t.Errorf("%s: List = %q, %v, want the first %d keys", c.name, keys, err, c.keys)
 		}
@@ -93,9 +94,10 @@ func TestScanOfMinIOKeepsTheTokenOnceItHasOne(t *testing.T) {
 		}
 		after := cmp.Or(query.Get("continuation-token"), query.Get("start-after"))
 		from := sort.SearchStrings(all, after+"\x00")
-		keys := all[from:min(from+20, len(all))]
-		fmt.Fprintf(w, "<ListBucketResult><KeyCount>%d</KeyCount><IsTruncated>%t</IsTruncated>", len(keys), from+20 < len(all))
-		if from+20 < len(all) {
+		all := slices.DeleteFunc(slices.Clone(all[from:]), func(key string) bool { return !strings.HasPrefix(key, query.Get("prefix")) })
+		keys := all[:min(20, len(all))]
+		fmt.Fprintf(w, "<ListBucketResult><KeyCount>%d</KeyCount><IsTruncated>%t</IsTruncated>", len(keys), 20 < len(all))
+		if 20 < len(all) {
 			fmt.Fprintf(w, "<NextContinuationToken>%s</NextContinuationToken>", keys[19])
 		}
 		for _, key := range keys {
@@ -103,11 +105,16 @@ func TestScanOfMinIOKeepsTheTokenOnceItHasOne(t *testing.T) {
 		}
 		fmt.Fprint(w, "</ListBucketResult>")
 	}
-	keys, err := listAll(t.Context(), openFake(t, "", list).List(store.ListOptions{}))
+	s := checked(t, openFake(t, "", list))
+	keys, err := listAll(t.Context(), s.List(store.ListOptions{}))
 	if err != nil || !slices.Equal(keys, all) {
 		t.Errorf("List = %q, %v, want all %d keys", keys, err, len(all))
 	}
 	if got := tokens.Load(); got != 7 {
 		t.Errorf("List sent %d continuation tokens, want one for each of the 7 pages after the flat one", got)
+	}
+	tokens.Store(0)
+	if _, err := listAll(t.Context(), s.List(store.ListOptions{Whole: true})); err != nil || tokens.Load() != 9 {
+		t.Errorf("a whole listing sent %d continuation tokens, %v, want one for each of the 9 later pages", tokens.Load(), err)
 	}
 }

@@ -63,7 +63,7 @@ func TestListingsThatCannotBeTrusted(t *testing.T) {
 			if strings.HasPrefix(name, "key before") || strings.HasPrefix(name, "the same") {
 				from = store.Next("m")
 			}
-			l := s.List(store.ListOptions{From: from})
+			l := s.List(store.ListOptions{From: from, MayOmit: true}) // The first page starts after the key.
 			_, err := listAll(t.Context(), l)
 			if store.ClassOf(err) != store.Permanent || !strings.Contains(err.Error(), "out of order") {
 				t.Errorf("error %v, want a listing out of order", err)

@@ -81,13 +81,13 @@ func (s *Store) mayReceiveReplicas(ctx context.Context) bool {
 }
 
 // searchObjects adds the page of objects after found.Next to found. It sends no continuation token;
-// see avoidsToken.
+// see adaptToMinIO.
 func (s *Store) searchObjects(ctx context.Context, ignores func(string) bool, found *ReplicaFindings) error {
 	after := ""
 	if found.Next != "" {
 		after = s.prefix + found.Next
 	}
-	page, err := s.listPage(ctx, s.prefix, "", after, pageSize, store.FeatureTags)
+	page, err := s.listAfter(ctx, s.prefix, after, pageSize, store.FeatureTags)
 	if err != nil {
 		return s.wrap(ctx, "list", "", err)
 	}
@@ -104,7 +104,7 @@ func (s *Store) searchObjects(ctx context.Context, ignores func(string) bool, fo
 // searchVersions is like searchObjects for a page of versions. The page may end within the history
 // of its last key, so the next one repeats that key, unless it has filled the whole page.
 func (s *Store) searchVersions(ctx context.Context, ignores func(string) bool, found *ReplicaFindings) error {
-	page, err := s.fetchVersions(ctx, s.prefix, store.VersionQuery{KeyMarker: found.Next, Show: store.FeatureTags})
+	page, err := s.versionsAfter(ctx, store.VersionQuery{KeyMarker: found.Next, Show: store.FeatureTags})
 	if err != nil {
 		return err
 	}

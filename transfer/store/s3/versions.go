@@ -37,7 +37,7 @@ func (s *Store) VersionState(ctx context.Context) (store.VersionState, error) {
 // ListVersions implements store.VersionSource. If the server does not declare how it encodes keys,
 // the first page that can be read both ways costs one or two more requests.
 func (s *Store) ListVersions(ctx context.Context, q store.VersionQuery) (store.VersionPage, error) {
-	doc, err := s.fetchVersions(ctx, s.prefix, q)
+	doc, err := s.versionsAfter(ctx, q)
 	if err == nil && doc.Encoding == "" {
 		err = s.detectVersionEncoding(ctx, doc)
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -45,6 +46,12 @@ type Listing struct {
 	// AvoidsToken, if not nil, reports whether an ordered listing that has read the given number of pages
 	// should continue after the last key of the latest one, although the server's token would work too.
 	AvoidsToken func(pages int, latest []store.Object) bool
+	// Seeks is set if the keys of a page that starts after a key must not be relied on; see listseek.go.
+	Seeks bool
+	// TokenLife is how long a token may be used. A listing then seeks its last key. Zero means for ever.
+	TokenLife time.Duration
+	// Narrowed is set if Fetch returns only some of the keys beyond the requested range.
+	Narrowed bool
 }
 
 // List starts a listing.
@@ -57,10 +64,13 @@ func (g *Listing) List(opts store.ListOptions) store.Lister {
 		l.size = min(opts.Page, g.PageSize)
 	}
 	if after, ok := store.After(opts.From); ok {
-		after = validPrefix(after)
+		after = ValidPrefix(after)
 		l.after = g.Prefix + after
 		if l.floor, l.hasFloor = after, g.Skips; !g.Skips {
 			l.last, l.hasLast = after, true
+		}
+		if g.Seeks {
+			l.seek = seekStart
 		}
 	}
 	if opts.First > 0 {
@@ -97,9 +107,9 @@ func (l *lister) readAll(ctx context.Context, emit func(store.Object) error) err
 	}
 }
 
-// validPrefix truncates key at its first invalid UTF-8 byte, which cannot be sent in a request. A
+// ValidPrefix truncates key at its first invalid UTF-8 byte, which cannot be sent in a request. A
 // listing from the result starts early, and the caller must drop the keys below its bound.
-func validPrefix(key string) string {
+func ValidPrefix(key string) string {
 	for i, r := range key {
 		if r == utf8.RuneError && !strings.HasPrefix(key[i:], string(utf8.RuneError)) {
 			return key[:i]
@@ -119,6 +129,9 @@ type lister struct {
 	after string // the full key to start after if there is no token
 	token string // the continuation token for the next page
 	byKey bool   // tokens do not work, so each page starts after the last key
+
+	seek    seekStep  // what to do before the next page
+	askedAt time.Time // when the latest page was requested
 
 	pageStart string // the first relative key of the most recent page
 
@@ -161,6 +174,9 @@ func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
 		case len(l.rest) > 0:
 			return l.takePage(nil), nil
 		}
+		if err := l.seekFloor(ctx); err != nil {
+			return nil, l.g.Wrap(ctx, err)
+		}
 		page, err := l.pageOrResume(ctx)
 		if err != nil {
 			return nil, l.g.Wrap(ctx, err)
@@ -192,6 +208,9 @@ func (l *lister) prefetches() bool {
 	if l.ended || l.opts.Page > 0 {
 		return false
 	}
+	if l.nextSeek() != seekNone {
+		return false
+	}
 	return l.opts.To == "" || store.Next(l.last) < l.opts.To
 }
 
@@ -212,16 +231,24 @@ func (l *lister) page(ctx context.Context) (*Page, error) {
 	if l.ahead == nil {
 		l.start(ctx)
 	}
-	f := l.ahead
-	select {
-	case <-f.done:
-	case <-ctx.Done():
-		l.stop()
-		return nil, ctx.Err()
+	if err := l.awaitAhead(ctx); err != nil {
+		return nil, err
 	}
+	f := l.ahead
 	l.ahead = nil
 	f.cancel()
 	return f.page, f.err
+}
+
+// awaitAhead waits until the fetch in progress has finished, and stops it if ctx ends first.
+func (l *lister) awaitAhead(ctx context.Context) error {
+	select {
+	case <-l.ahead.done:
+		return nil
+	case <-ctx.Done():
+		l.stop()
+		return ctx.Err()
+	}
 }
 
 // start begins fetching the next page. The fetch outlives the call to Next that started it, so it
@@ -238,7 +265,7 @@ func (l *lister) start(ctx context.Context) {
 	default:
 		keys = min(keys+1, l.g.PageSize) // the first key may be the bound itself
 	}
-	l.asked = keys
+	l.asked, l.askedAt = keys, time.Now()
 	go func() {
 		defer close(f.done)
 		f.err = store.CatchPanic(func() (err error) {
@@ -381,6 +408,9 @@ func (l *lister) advance(page *Page, objects []store.Object) error {
 			return err
 		}
 	}
+	if startedAfterKey := l.token == "" && l.after != ""; startedAfterKey && l.g.AvoidsToken != nil {
+		l.seek = seekConfirm
+	}
 	l.token = page.Token
 	return nil
 }
@@ -415,7 +445,9 @@ func (l *lister) end(page *Page) {
 func (l *lister) ConfirmsEnd() bool { return l.lastPage && !l.ended && len(l.rest) == 0 }
 
 // ReachedEnd reports whether the listing has ended because the store has no further keys, in its range or beyond.
-func (l *lister) ReachedEnd() bool { return l.ended && (l.opts.To == "" || l.last < l.opts.To) }
+func (l *lister) ReachedEnd() bool {
+	return l.ended && !l.g.Narrowed && (l.opts.To == "" || l.last < l.opts.To)
+}
 
 // keyOf returns the key of an entry, relative to the prefix.
 func (l *lister) keyOf(e *Entry, decode bool) (string, error) {

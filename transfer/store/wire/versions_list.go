@@ -107,11 +107,11 @@ func (e *VersionEntry) field(x *Scanner, child Element) error {
 // Its last parameter is "versions", without "=".
 func VersionsQuery(prefix string, q store.VersionQuery) string {
 	query := "encoding-type=url"
-	if marker := validPrefix(q.KeyMarker); marker != "" || q.IDMarker != "" {
+	if marker := ValidPrefix(q.KeyMarker); marker != "" || q.IDMarker != "" {
 		query += "&key-marker=" + EscapeQuery(prefix+marker)
 	}
 	query += "&max-keys=" + strconv.Itoa(min(cmp.Or(q.Max, usualPage), usualPage))
-	if full := prefix + validPrefix(q.Prefix); full != "" {
+	if full := prefix + ValidPrefix(q.Prefix); full != "" {
 		query += "&prefix=" + EscapeQuery(full)
 	}
 	if q.IDMarker != "" {
