@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/test/fakes/memory"
 	"github.com/bucketbrigade/brigade/test/fakes/oss"
 	"github.com/bucketbrigade/brigade/test/fakes/s3"
+	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/oracle"
 )
 
@@ -41,12 +42,15 @@ var habits = map[string]s3.Habits{
 	"s3 without checksums": {NoSumsTaken: true, NoSumsTold: true},
 }
 
-func newS3(kind string, minio bool) *bucket {
+func newS3(kind string, minio bool, start faults.StartFault) *bucket {
 	quirks := habits[kind]
 	quirks.MinIO = minio
 	server := s3.New(quirks)
+	if minio { // Its short listings are trusted where MinIO's own are right.
+		start = faults.StartsRight
+	}
 	b := &bucket{
-		objects: server.Bucket, front: newFront(server), place: "s3://bkt/?region=us-east-1&path_style=true",
+		objects: server.Bucket, front: newFront(start.Wrap(server)), place: "s3://bkt/?region=us-east-1&path_style=true",
 		etag: server.ETag, meta: "X-Amz-Meta-Mtime", told: []string{"md5", "crc64nvme"},
 	}
 	if habits[kind].Encrypted {

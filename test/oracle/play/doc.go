@@ -13,6 +13,7 @@
 //   - Even seeds: Options change between passes and after an interrupted import. Directories are
 //     renamed, files and directories replace each other, and old files are moved in. Dry runs
 //     precede real runs.
+//   - Two seeds in three: S3 servers end a listing early, or skip keys, whenever it starts after a key.
 //   - All seeds: Files grow, are rewritten in place or are deleted while they are being copied.
 //     One that grows may replace its copy only if it extends that, or if log_files names it.
 //

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/oracle"
 )
 
@@ -50,10 +51,10 @@ type world struct {
 func newWorld(s *Sequence, binary, dir, to string) (w *world, err error) {
 	w = &world{Sequence: s, binary: binary, dir: dir, hurt: map[string]bool{}, veiled: map[string]bool{}, proven: map[string]bool{},
 		live: map[string]bool{}, everHurt: map[string]bool{}, created: time.Now(), wanted: Options{}}
-	if w.src, err = newShelf(s.From, filepath.Join(dir, "src"), false); err != nil {
+	if w.src, err = newShelf(s.From, filepath.Join(dir, "src"), false, s.startFault()); err != nil {
 		return nil, err
 	}
-	w.dst, err = newShelf(s.To, to, s.deletesInBatches())
+	w.dst, err = newShelf(s.To, to, s.deletesInBatches(), s.startFault())
 	if d, ok := w.dst.(*disk); ok && err == nil {
 		d.escape, d.reflink = s.Escape, s.Reflink
 	}
@@ -72,14 +73,19 @@ func (s *Sequence) deletesInBatches() bool {
 	return !s.Watch && !s.Moves && s.Seed%4 != 0
 }
 
-func newShelf(kind, dir string, minio bool) (shelf, error) {
+// startFault returns what an S3 server does to the listings that start after a key.
+func (s *Sequence) startFault() faults.StartFault {
+	return []faults.StartFault{faults.StartsRight, faults.EndsEarly, faults.SkipsKeys}[s.Seed/2%3]
+}
+
+func newShelf(kind, dir string, minio bool, start faults.StartFault) (shelf, error) {
 	switch kind {
 	case "disk":
 		return newDisk(dir)
 	case "oss":
 		return newOSS(), nil
 	}
-	return newS3(kind, minio), nil
+	return newS3(kind, minio, start), nil
 }
 
 // frontOf returns the fault injector of a store, or nil for a disk.
