@@ -1,7 +1,9 @@
 package conf
 
 import (
+	"encoding/json"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -89,6 +91,24 @@ func TestFailureKeys(t *testing.T) {
 	for key, text := range map[string]string{"retries": "101", "on_error": "halt"} {
 		if err := New("").SetFlag("", key, text); err == nil || !strings.Contains(err.Error(), key) {
 			t.Errorf("SetFlag(%s, %q) = %v, want an error that names the key", key, text, err)
+		}
+	}
+}
+
+// An empty list replaces the default, so it must survive being stored.
+func TestLogFilesAreStored(t *testing.T) {
+	for text, want := range map[string][]string{"": nil, "log_files: []": {}, `log_files: ["*.csv"]`: {"*.csv"}} {
+		j, err := parseMove(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var stored Job
+		data, err := json.Marshal(j.Spec)
+		if err == nil {
+			err = json.Unmarshal(data, &stored.Spec)
+		}
+		if got := stored.LogFiles; err != nil || !slices.Equal(got, want) || (got == nil) != (want == nil) {
+			t.Errorf("%q is stored as %#v, %v; want %#v", text, got, err, want)
 		}
 	}
 }

@@ -18,3 +18,14 @@ func TestOnlyAServerSideCopyInOneRequestKeepsAnnotations(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAServerSideCopyInOneRequestKeepsHiddenHeaders(t *testing.T) {
+	for parts, want := range []int{0, 1} {
+		b := newScene(t).copier().meta
+		b.written = store.Metadata{Unknown: map[string]string{"Content-Disposition": ""}}
+		b.src.Meta, b.res.How, b.res.Parts = &b.written, "server-side", parts
+		if lost := b.unknownHeaders(); len(lost) != want {
+			t.Errorf("in %d parts: unknownHeaders() = %v, want %d", parts, lost, want)
+		}
+	}
+}

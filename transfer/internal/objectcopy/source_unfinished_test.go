@@ -117,3 +117,17 @@ func TestFileThatGrowsInBursts(t *testing.T) {
 		})
 	}
 }
+
+func TestLongerFileThatIsRenamedIntoPlace(t *testing.T) {
+	src, dst := &writtenFiles{Disk: memstore.NewDisk(), open: true}, memstore.New()
+	write := func(size int) { src.Set("state", content(size, 1), func(o *store.Object) { o.Identity = int64(size) }) }
+	write(30)
+	dst.Set("state", content(500, 2))
+	b := newCopyBench(t, src, dst)
+	b.node.Now = func() time.Time { return src.Listed("state").ModTime }
+	b.node.Sleep = func(context.Context, time.Duration) error {
+		write(40)
+		return nil
+	}
+	b.copied(b.copy(t.Context(), src.Listed("state"), new(dst.Listed("state"))), src.Store, dst, "state")
+}
