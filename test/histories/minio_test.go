@@ -83,6 +83,8 @@ func TestMinIOMoveThroughACorruptCache(t *testing.T) {
 			if strings.Contains(out, "despite an ETag mismatch") {
 				t.Errorf("the move has not verified the intact object:\n%s", out)
 			}
+			w.wantText(out, "copy it with --verify size")
+			w.exec(0, "copy", w.src.url(endpoint), w.dst.url(server.URL), "--set", "server_side_copy=false", "--verify", "size")
 		})
 	}
 }
