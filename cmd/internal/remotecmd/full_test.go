@@ -58,7 +58,7 @@ func TestFullTestFindsFaults(t *testing.T) {
 				Ops: []s3op.Operation{s3op.PutObject}, Match: func(key string) bool { return strings.HasSuffix(key, "/1050") },
 				Fault: faults.Fault{Lose: true},
 			}},
-			"deletion": {{Ops: []s3op.Operation{s3op.DeleteObject}, Fault: faults.Fault{Status: http.StatusOK}}},
+			"deletion": {{Ops: []s3op.Operation{s3op.DeleteObject}, Fault: faults.Fault{Status: http.StatusNoContent}}},
 		}[topic]...)
 	}
 	result := full.Run(t.Context())
