@@ -120,3 +120,10 @@ func TestSlowDownForOneKeyOfABatch(t *testing.T) {
 		t.Errorf("DeleteBatch() reported the statuses %v, want 503 among them", statuses)
 	}
 }
+
+// The search for an error document would wait for the end of the stream.
+func TestEventStreamIsNoDocument(t *testing.T) {
+	if r := (request{op: opListen, method: http.MethodGet, bucket: true}); r.getsDocument() {
+		t.Error("getsDocument() of the event stream = true, want false")
+	}
+}
