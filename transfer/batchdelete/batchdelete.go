@@ -87,12 +87,16 @@ func (d *Deleter) Delete(ctx context.Context, via request.Store, entries []*Entr
 		objects[i], e.Sent = e.Listed, true
 	}
 	var errs []error
-	err := via.Call(ctx, request.OpDelete, func(ctx context.Context) (err error) {
-		errs, err = d.store.DeleteBatch(ctx, objects)
+	err := via.Call(ctx, request.OpDelete, func(ctx context.Context) error {
+		results, err := d.store.DeleteBatch(ctx, objects)
+		if err != nil {
+			return err
+		}
+		errs = results
 		if i := slices.IndexFunc(errs, isThrottled); i >= 0 { // The endpoint's breaker must see it.
 			return errs[i]
 		}
-		return err
+		return nil
 	})
 	for i, e := range passed {
 		e.Err = err
