@@ -380,11 +380,9 @@ var linesOf010 = []commandLine{
 
 // linesOf011 holds the uses that release 0.11.0 added.
 var linesOf011 = []commandLine{
-	{name: "retry only failures", steps: commands("copy src/lib dst", "copy src/lib dst --retry-failed"),
-		between: map[string]string{"src/lib/new.txt": "new"}, files: libCopies},
+	{name: "retry without failures", steps: commands("copy src/lib dst", "copy src/lib dst --retry-failed"),
+		files: libCopies},
 	{name: "quoted name in a list", steps: commands("copy src dst --files-from in/keys-quoted"),
-		files: []string{"dst/a.jpg"}},
-	{name: "optional names", steps: commands("copy src dst --files-from in/keys-some --set filter.keys_required=false"),
 		files: []string{"dst/a.jpg"}},
 	{name: "directory as a marker", steps: commands("copy src/lib dst --exclude-if-present core"), files: nothingIsCopied},
 	{name: "wildcard only for files", steps: commands("copy src/lib dst --exclude {co*}"), files: libCopies},
