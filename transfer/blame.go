@@ -29,6 +29,10 @@ const (
 	maxSamples = 24
 	// inquiryTimeout limits the search for evidence. Without evidence, only the key fails.
 	inquiryTimeout = time.Minute
+	// roomProbeSize is the size in bytes of the write that shows that smaller objects still fit.
+	roomProbeSize = 64 << 10
+	// minRoom is the free space in bytes below which a destination counts as full.
+	minRoom = 1 << 20
 )
 
 // blameJob returns a *JobError if the result of a key shows that the job cannot continue.
@@ -56,13 +60,28 @@ func failedSide(r *record.Record) (store.Role, string) {
 	return store.RoleDestination, r.Reason
 }
 
-// stopIfUnwritable returns a *JobError if a copy has failed because the destination is full,
+// stopIfUnwritable returns a *JobError if the copy of src has failed because the destination is full,
 // read-only or misconfigured.
-func stopIfUnwritable(err error) error {
-	if class := store.ClassOf(err); (class == store.Full || class == store.Misconfigured) && !isSourceErr(err) {
-		return &JobError{Class: class, Err: fmt.Errorf("destination: %w", err)}
+func (t *taskRun) stopIfUnwritable(ctx context.Context, src *store.Object, err error) error {
+	class := store.ClassOf(err)
+	switch {
+	case class != store.Full && class != store.Misconfigured, isSourceErr(err):
+		return nil
+	case class == store.Full && t.hasRoomForSmaller(ctx, src):
+		return nil
 	}
-	return nil
+	return &JobError{Class: class, Err: fmt.Errorf("destination: %w", err)}
+}
+
+// hasRoomForSmaller reports whether a destination that had no room for src still takes small objects.
+func (t *taskRun) hasRoomForSmaller(ctx context.Context, src *store.Object) bool {
+	if src.Size >= 0 && src.Size <= minRoom {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
+	defer cancel()
+	err := t.probeWrite(ctx, parent(src.Key), "room/"+src.Key, make([]byte, roomProbeSize), store.Metadata{})
+	return store.ClassOf(err) != store.Full
 }
 
 // stopAt returns a *JobError if the job has StopOnError set and the given result is a failure that
@@ -158,20 +177,24 @@ func deniesRead(ctx context.Context, at request.Store, kind blame.Kind, o *store
 }
 
 // deniesWrite reports whether the destination denies writes with the given metadata to a directory.
-// The probe carries a wrong checksum, so a store that permits it still stores nothing. If a store
-// ignores the checksum, the probe is deleted.
 func (t *taskRun) deniesWrite(ctx context.Context, dir string, meta store.Metadata) bool {
-	to, key, wrong := t.currentDestination(), dir+t.probeName("permissions of "+dir), md5.Sum(nil)
-	body := store.Body{Bytes: []byte(key), Size: int64(len(key)), Sums: store.Checksums{MD5: string(wrong[:])}}
-	if t.lease.Check() != nil {
-		return false
+	return store.ClassOf(t.probeWrite(ctx, dir, "permissions of "+dir, []byte("probe"), meta)) == store.Auth
+}
+
+// probeWrite returns the error of a write to a directory of the destination. The probe carries a wrong
+// checksum, so a store that permits it still stores nothing. If a store ignores the checksum, the probe is deleted.
+func (t *taskRun) probeWrite(ctx context.Context, dir, purpose string, content []byte, meta store.Metadata) error {
+	to, key, wrong := t.currentDestination(), dir+t.probeName(purpose), md5.Sum(nil)
+	body := store.Body{Bytes: content, Size: int64(len(content)), Sums: store.Checksums{MD5: string(wrong[:])}}
+	if err := t.lease.Check(); err != nil {
+		return err
 	}
 	err := to.Call(ctx, request.OpPut, func(ctx context.Context) error {
 		_, err := t.job.Destination.Put(ctx, key, body, store.PutOptions{Meta: meta, ModTime: t.engine.Now(), Task: t.task.ID})
 		return err
 	})
-	if store.ClassOf(err) == store.Auth {
-		return true
+	if class := store.ClassOf(err); class == store.Auth || class == store.Full {
+		return err
 	}
 	if status := store.StatusOf(err); status/100 != 4 {
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
@@ -181,7 +204,7 @@ func (t *taskRun) deniesWrite(ctx context.Context, dir string, meta store.Metada
 			t.engine.Log.Warn("failed to delete a temporary object", "job", t.job.ID, "task", t.task.ID, "key", key, "error", gone)
 		}
 	}
-	return false
+	return err
 }
 
 // samples returns up to about maxSamples source objects from all over the job. An error ends them.

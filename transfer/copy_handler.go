@@ -265,7 +265,7 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c finishedCopy) (*
 	if request.IsAborted(res.Err) {
 		return nil, res.Err // the error is not about this object
 	}
-	if err := stopIfUnwritable(res.Err); err != nil {
+	if err := w.stopIfUnwritable(ctx, it.src, res.Err); err != nil {
 		return nil, err
 	}
 	it.attempted, it.resumed = true, res.Resumed

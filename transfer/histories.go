@@ -169,7 +169,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 		done.Record.Reason = record.JoinReasons(done.Record.Reason, fmt.Sprintf("stale delete markers were removed: %d", removed))
 	}
 	done.Counts.BytesMoved = engine.moved
-	return done, stopIfUnwritable(err)
+	return done, w.stopIfUnwritable(ctx, it.src, err)
 }
 
 // isCostlyOlderVersion reports whether no write can have changed the version e in place, and only requests

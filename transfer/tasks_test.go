@@ -284,6 +284,31 @@ func TestFenceEndsTask(t *testing.T) {
 	}
 }
 
+func TestObjectThatExceedsTheFreeSpace(t *testing.T) {
+	for name, c := range map[string]struct {
+		fullFor string
+		stops   bool
+	}{"smaller objects fit": {"large", false}, "nothing fits": {"", true}} {
+		t.Run(name, func(t *testing.T) {
+			src, dst := memstore.New(), memstore.New()
+			src.Set("large", make([]byte, minRoom+1))
+			dst.Fail(memstore.Fault{Op: "put", Key: c.fullFor, Times: -1, Err: memstore.Error("put", "", store.Full, "no")})
+			b := newBench(t, src, dst)
+			if _, err := b.one(&Task{ID: 1000, Kind: Scan}); err != nil {
+				t.Fatal(err)
+			}
+			task := b.todo[0]
+			_, err := b.one(&task)
+			if _, stops := errors.AsType[*JobError](err); stops != c.stops || (b.totals.Failed == 1) == c.stops {
+				t.Errorf("the task returned %v with %d failures, want the job to stop: %t", err, b.totals.Failed, c.stops)
+			}
+			if len(dst.Objects) > 0 {
+				t.Errorf("the destination has %d objects, want no probe left", len(dst.Objects))
+			}
+		})
+	}
+}
+
 func TestDestinationThatTakesNothing(t *testing.T) {
 	for _, class := range []store.Class{store.Full, store.Auth} {
 		t.Run(string(class), func(t *testing.T) {

@@ -89,6 +89,7 @@ type disk struct {
 	owners    atomic.Pointer[store.Owned]            // source of directory owners to copy; nil if none
 	recovers  atomic.Bool                            // see RecoverWhileListing
 	unlocks   atomic.Bool                            // see UnlockDirs
+	oversized atomic.Int32                           // the writes in flight that exceed the free space
 	sortLimit int
 
 	delegations delegationFacts

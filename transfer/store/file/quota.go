@@ -3,6 +3,7 @@ package file
 import (
 	"errors"
 	"os"
+	"time"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -14,11 +15,29 @@ const (
 	roomElsewhere = 16 << 20
 	// quotaProbeSize is the size of the file that shows that a quota does not apply to the root.
 	quotaProbeSize = 64 << 10
+	// crowdingSize is the size above which a write that does not fit is worth one more call to find that out.
+	crowdingSize = 1 << 20
+	// crowdingTime is how long other writes may still report the lack of space after such a write has ended.
+	crowdingTime = time.Second
 )
 
+// beginWrite notes a write that exceeds the free space, and may use it all up before it fails. It is still
+// tried, because a file system may compress it. The caller must call end when the temporary file is gone.
+func (d *disk) beginWrite(size int64) (isOversized bool, end func()) {
+	if size <= crowdingSize || d.held() == nil {
+		return false, func() {}
+	}
+	free, _, err := fsutil.DiskSpace(d.native(""))
+	if err != nil || uint64(size) <= free || free < quotaProbeSize && d.oversized.Load() == 0 {
+		return false, func() {}
+	}
+	d.oversized.Add(1)
+	return true, func() { time.AfterFunc(crowdingTime, func() { d.oversized.Add(-1) }) }
+}
+
 // blameQuota returns the error of a write. Lack of space normally stops the job, but a quota that covers only
-// the key's directory or owner fails only that key.
-func (d *disk) blameQuota(key string, err error) error {
+// the key's directory or owner fails only that key, and a write that an oversized one has crowded out is retried.
+func (d *disk) blameQuota(key string, isOversized bool, err error) error {
 	full, ok := errors.AsType[*store.Error](err)
 	if !ok || full.Class != store.Full {
 		return err
@@ -30,12 +49,14 @@ func (d *disk) blameQuota(key string, err error) error {
 	case "EDQUOT":
 		isLimited = d.hasOwnLimit(parentOf(key)) || d.rootHasRoom()
 	}
-	if !isLimited {
-		return err
+	blamed := *full
+	switch {
+	case isLimited:
+		blamed.Class, blamed.Hint = store.Permanent, "raise the quota of its directory or its owner, then run the job again"
+	case !isOversized && d.oversized.Load() > 0:
+		blamed.Class = store.Transient
 	}
-	limited := *full
-	limited.Class, limited.Hint = store.Permanent, "raise the quota of its directory or its owner, then run the job again"
-	return &limited
+	return &blamed
 }
 
 // hasOwnLimit reports whether the nearest existing directory at or above prefix has less space than the root.

@@ -18,6 +18,9 @@ type rangedFile struct {
 	size    int64
 	opts    store.PutOptions
 
+	isOversized bool   // see beginWrite
+	endWrite    func() // called when over is set
+
 	mu   sync.RWMutex // Commit and Abort take the write lock to exclude WriteAt
 	over bool
 }
@@ -33,14 +36,16 @@ func (d *disk) CreateRanged(ctx context.Context, key string, size int64, opts st
 	}
 	t, err := d.createTemp(key, &opts, true)
 	if err != nil {
-		return nil, d.blameQuota(key, err)
+		return nil, d.blameQuota(key, false, err)
 	}
+	isOversized, end := d.beginWrite(size)
 	content, err := newContentWriter(t.f.osFile(), size, size > holeSize && d.wantsHoles(key, opts.Source))
 	if err != nil {
 		t.discard()
-		return nil, d.blameQuota(key, classify("put", key, err))
+		end()
+		return nil, d.blameQuota(key, isOversized, classify("put", key, err))
 	}
-	return &rangedFile{t: t, content: content, size: size, opts: opts}, nil
+	return &rangedFile{t: t, content: content, size: size, opts: opts, isOversized: isOversized, endWrite: end}, nil
 }
 
 // WriteAt writes a range. Ranges may be written concurrently, in any order, and more than once.
@@ -54,7 +59,7 @@ func (r *rangedFile) WriteAt(p []byte, off int64) (int, error) {
 		return 0, wrongSize(r.t.key, fmt.Sprintf("a range at offset %d with length %d", off, len(p)), r.size)
 	}
 	n, err := r.content.WriteAt(p, off)
-	return n, r.t.d.blameQuota(r.t.key, classify("put", r.t.key, err))
+	return n, r.t.d.blameQuota(r.t.key, r.isOversized, classify("put", r.t.key, err))
 }
 
 // Commit moves the file into place and makes both its content and its directory entry durable. It
@@ -66,13 +71,14 @@ func (r *rangedFile) Commit(ctx context.Context) (store.Object, error) {
 		return store.Object{}, classify("put", r.t.key, fs.ErrClosed)
 	}
 	r.over = true
+	defer r.endWrite()
 	defer r.t.discard()
 	if gap, missing := r.content.written.gap(r.size); missing {
 		return store.Object{}, newError(store.Mismatch, "put", r.t.key, fmt.Sprintf("no data was written at offset %d (file size %d)", gap, r.size))
 	}
 	o, err := r.t.commit(ctx, r.opts)
 	if err != nil {
-		return store.Object{}, r.t.d.blameQuota(r.t.key, err)
+		return store.Object{}, r.t.d.blameQuota(r.t.key, r.isOversized, err)
 	}
 	return o, r.t.d.Flush(ctx, []string{r.t.key})
 }
@@ -85,6 +91,7 @@ func (r *rangedFile) Abort() error {
 		return nil
 	}
 	r.over = true
+	defer r.endWrite()
 	err := r.t.f.Close()
 	r.t.f = nil
 	if gone := r.t.dir.Remove(r.t.name); !isMissing(gone) {

@@ -42,8 +42,10 @@ func (d *disk) Put(ctx context.Context, key string, body store.Body, opts store.
 	if err := d.writable(ctx, "put", key, opts.Kind == store.KindDir); err != nil {
 		return store.Object{}, err
 	}
+	isOversized, end := d.beginWrite(body.Size)
+	defer end()
 	o, err := d.put(ctx, key, body, opts)
-	return o, d.blameQuota(key, err)
+	return o, d.blameQuota(key, isOversized, err)
 }
 
 func (d *disk) put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
