@@ -93,7 +93,7 @@ func TestParseErrors(t *testing.T) {
 		{"not text", "id: \xff\n", `job.yaml:1:5: file is not valid UTF-8 text; allowed: a YAML file saved as UTF-8`},
 		{"old format", "# c\na=x\nb=local\n",
 			`job.yaml:2:1: the file consists of key=value lines, but has none of the keys of an ossimport or osstransfer job.cfg; allowed: a YAML job file, or a job.cfg from one of those tools`},
-		{"unknown key", sides + "compar: size\n", `job.yaml:3:1: compar: unknown key, did you mean "compare"? (allowed: id, type, preset, source, destination, filter, compare, verify, verify_until, record_md5, task, preserve, archived, restore, max_failures`},
+		{"unknown key", sides + "compar: size\n", `job.yaml:3:1: compar: unknown key, did you mean "compare"? (allowed: id, type, preset, source, destination, filter, compare, verify, verify_until, record_md5, task, preserve, archived, restore, require_match, max_failures`},
 		{"unknown nested", "source: {ur: /a}\n", `job.yaml:1:10: source.ur: unknown key, did you mean "url"? (allowed: url, access_key, secret_key, session_token`},
 		{"misplaced", "include: [a]\n", `job.yaml:1:1: include: unknown key, did you mean "filter.include"? (allowed: id,`},
 		{"far from all", "zzzzzzzz: 1\n", `job.yaml:1:1: zzzzzzzz: unknown key; allowed: id,`},

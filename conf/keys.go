@@ -84,6 +84,7 @@ func keyTable() []key {
 		{path: "restore"},
 		markHarmless(fieldKey("restore.days", func(j *Job) *int { return &j.Restore.Days }, intRange[int](1, 365))),
 		markHarmless(fieldKey("restore.speed", func(j *Job) *string { return &j.Restore.Speed }, value.restoreSpeed)),
+		markHarmless(fieldKey("require_match", func(j *Job) *bool { return &j.RequireMatch }, value.boolean)),
 		markLive(fieldKey("max_failures", func(j *Job) *int64 { return &j.MaxFailures }, intRange[int64](1, 1<<53))),
 	}, scheduleKeys(), watchKeys(), stopKeys(), deleteKeys(), moveKeys(), overwriteKeys(),
 		allHarmless(slices.Concat(multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys())), bucketKeys(), versionKeys(), setKeys(), []key{

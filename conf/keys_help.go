@@ -142,6 +142,8 @@ func KeyHelps() []KeyHelp {
 			"Number of days for which a restored object stays readable, from 1 to 365. Requires `archived: restore`."},
 		{"restore.speed", "string", "", "the vendor's default", "Bulk",
 			"Retrieval tier for restores. Requires `archived: restore`."},
+		{"require_match", "boolean", "", "true for a source with a wildcard in a job that repeats", "true",
+			"Fail a pass of a copy that selects no object."},
 		{"max_failures", "integer", "", "10,000, and more than 1% of the objects processed", "100",
 			"Pause the job when this many objects have failed."},
 		{"schedule.every", "duration", "never", "", "24h",

@@ -27,6 +27,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	job.Unordered.Confirming = job.Unordered.Confirming || c.Unordered
 	job.Snapshots = cmp.Or(job.Snapshots, c.Snapshots)
 	job.ExcludedCopies = mergeExcludedCopies(job.ExcludedCopies, c.ExcludedCopies, "")
+	job.noteSourceDirs(&c)
 	s.noteDirectory(job, c.Directory)
 	s.noteProgress(job, &c)
 	s.countWork(job, &c)
@@ -168,6 +169,9 @@ func tooManyFailures(j *Job, level int) bool {
 	failed := j.Counts.Failed - j.Awaited() - j.Tolerated - j.postponed()
 	if level >= 7 { // Each is a line of its own, and says nothing about the stores.
 		failed -= j.Classes[InvalidLineClass]
+	}
+	if level >= 8 && j.Type == TypeVerify { // Differences are the result of a check.
+		failed -= j.wrongObjects()
 	}
 	if j.Limits.Delete.Apply {
 		failed -= j.blocked(level)

@@ -259,6 +259,19 @@ func TestRetryCounts(t *testing.T) {
 	}
 }
 
+func TestDifferencesAreNotTooManyFailures(t *testing.T) {
+	for _, c := range []struct {
+		class string
+		level int
+		want  bool
+	}{{missingClass, 8, false}, {differsClass, 8, false}, {"auth", 8, true}, {missingClass, 7, true}} {
+		j := &Job{Type: TypeVerify, Counts: Counts{Failed: 20000}, Classes: map[string]int64{c.class: 20000}}
+		if got := tooManyFailures(j, c.level); got != c.want {
+			t.Errorf("tooManyFailures(%s, level %d) = %t, want %t", c.class, c.level, got, c.want)
+		}
+	}
+}
+
 func TestTooManyFailuresPause(t *testing.T) {
 	tests := map[string]struct {
 		limits JobLimits

@@ -380,7 +380,7 @@ func (s *State) redone(old *Job, at int64) *Job {
 	job.State, job.Incarnation, job.Redone = Pending, old.Incarnation+1, at
 	s.inheritLedger(job, old)
 	job.Buckets, job.Bucket = old.newBuckets(), s.nextBucket(old)
-	job.Watch = old.restartedWatch(0, at)
+	job.Watch, job.SourceDirs = old.restartedWatch(0, at), old.acceptedDirs()
 	if s.level >= 1 {
 		job.Carried = s.backlog(old, true)
 		job.Limits.Delete = old.heldUntilNow(s.level)

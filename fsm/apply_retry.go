@@ -85,7 +85,8 @@ func (j *Job) retryNeedsScan() bool {
 	case j.lacksOnlyDeadLinks():
 		return false
 	}
-	return j.FoundNothing() || j.lacksKeys() && j.Counts.Failed+j.TasksLost == 0
+	lacksObjects := j.lacksKeys() || j.lacksMatch() || j.hasGoneDirs()
+	return j.FoundNothing() || lacksObjects && j.Counts.Failed+j.TasksLost == 0
 }
 
 // retryRange recreates an abandoned task. The new task resumes where the old one stopped.

@@ -10,7 +10,7 @@ type Command interface{ Type() Type }
 const FormatVersion = 1
 
 // Maximum encoded sizes in bytes: MaxEntry for a log entry, MaxAdvance for an AdvanceTask, and
-// MaxScanAdvance for an AdvanceTask that carries cuts or ExcludedCopies.
+// MaxScanAdvance for an AdvanceTask that carries cuts or the names of directories.
 const (
 	MaxEntry       = 64 << 10
 	MaxAdvance     = 4 << 10
@@ -347,6 +347,9 @@ type AdvanceTask struct {
 	Snapshots string `json:"sn,omitempty" level:"6"`
 	// ExcludedCopies holds the directories that a scan adds to Job.ExcludedCopies.
 	ExcludedCopies []ExcludedCopies `json:"xd,omitempty" level:"7"`
+	// SourceDirs, unless it is nil, replaces Job.SourceDirs. GoneDirs is added to Job.GoneDirs.
+	SourceDirs *SourceDirs `json:"sd,omitempty" level:"8"`
+	GoneDirs   []string    `json:"gd,omitempty" level:"8"`
 	// Directory identifies the destination directory, if it did not exist when the pass began.
 	Directory string `json:"dir,omitempty" level:"3"`
 	At        int64  `json:"at,omitempty"`

@@ -172,6 +172,8 @@ func (j *Job) whyNoneMayBeDeleted(level int) string {
 		return "the pass has failures, so what it found is not certain"
 	case selectedObjects(c) == 0 && !j.Limits.Delete.AllowEmpty:
 		return "the source has no object that the job is about"
+	case j.hasGoneDirs():
+		return "a part of the source has gone"
 	case j.findsOtherWriter():
 		return "applications may have written them, because other objects are in conflict"
 	}

@@ -16,7 +16,7 @@ func Encode(c Command) ([]byte, error) { return EncodeAt(0, c) }
 //
 // It returns ErrLevel if the command uses a feature above the given level, because some nodes might
 // not support it. It returns ErrTooLarge if the entry exceeds EntryLimit, or if an AdvanceTask
-// exceeds MaxAdvance (MaxScanAdvance if it has cuts or ExcludedCopies).
+// exceeds MaxAdvance (MaxScanAdvance if it has cuts or names of directories).
 func EncodeAt(level int, c Command) ([]byte, error) {
 	// Check the spec first, so that the error names the job key that the user wrote.
 	if err := cmp.Or(checkSpecLevel(level, c), checkCommandLevel(level, c)); err != nil {
@@ -66,7 +66,7 @@ func sizeLimit(c Command) int {
 	switch {
 	case !ok:
 		return EntryLimit(c)
-	case len(a.Cuts) > 0, len(a.ExcludedCopies) > 0:
+	case len(a.Cuts) > 0, len(a.ExcludedCopies) > 0, a.SourceDirs != nil, len(a.GoneDirs) > 0:
 		return MaxScanAdvance
 	default:
 		return MaxAdvance

@@ -81,7 +81,7 @@ func (j *Job) hasEvidence() bool {
 
 // ListedAll reports whether the current pass, once it has no tasks left, has a record for every
 // object at the source.
-func (j *Job) ListedAll() bool { return j.TasksLost == 0 && !selectsByList(j.Spec) }
+func (j *Job) ListedAll() bool { return j.TasksLost == 0 && !j.hasGoneDirs() && !selectsByList(j.Spec) }
 
 func countLines(list []Segment) (n int64) {
 	for i := range list {

@@ -5,7 +5,11 @@ package fsm
 // so a pass that is about to be retried postpones it.
 func (s *State) beginFinishing(job *Job, c FinishPass) bool {
 	failed := job.Counts.Failed+job.Counts.Changed+job.TasksLost > 0
-	if s.level < 2 || job.Type != TypeCopy || job.Finishing || failed && c.RetryAt > 0 || job.SourceEmptied() || !needsFinishing(job.Spec) {
+	willBeRetried := failed && c.RetryAt > 0
+	switch {
+	case s.level < 2, job.Type != TypeCopy, job.Finishing, willBeRetried, !needsFinishing(job.Spec):
+		return false
+	case job.SourceEmptied(), job.hasGoneDirs(): // The copies must not get the attributes of a mount point.
 		return false
 	}
 	s.addTask(job, &Task{Kind: FinishTask})

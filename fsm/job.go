@@ -222,6 +222,11 @@ type Job struct {
 	// and is nil if none have been recorded.
 	Places *Places `json:"places,omitempty"`
 
+	// SourceDirs is set for a source directory in which a pass has seen files. It is kept across passes.
+	SourceDirs *SourceDirs `json:"source_dirs,omitempty" level:"8"`
+	// GoneDirs holds the directories in SourceDirs that this pass has found to have gone, sorted.
+	GoneDirs []string `json:"gone_dirs,omitempty" level:"8"`
+
 	// Origin is set for a job with local paths that was submitted to a cluster at level 2 or later.
 	Origin *Origin `json:"origin,omitempty" level:"2"`
 	// Workers holds the sorted IDs of the nodes that were assigned tasks of this pass.
@@ -376,6 +381,8 @@ type JobLimits struct {
 	Watch     WatchSpec `json:"watch,omitzero" level:"2"`
 	// KeysRequired is set if a pass fails when the source lacks a key in the job's list.
 	KeysRequired bool `json:"keys_required,omitempty" level:"3"`
+	// RequireMatch is Spec.RequireMatch.
+	RequireMatch bool `json:"require_match,omitempty" level:"8"`
 	// Move is set if the job deletes the source objects whose copies are proven.
 	Move bool `json:"move,omitempty" level:"3"`
 }
@@ -477,7 +484,7 @@ func (j *Job) NothingReason() string {
 // nothing, because such a pass has no failed keys.
 func (s *State) rescan(job *Job) {
 	job.Counts, job.Audit, job.ToDelete, job.TasksDone, job.Ended, job.Deleting = Counts{}, nil, nil, 0, 0, 0
-	job.Approved, job.DeadLinks = "", nil
+	job.Approved, job.DeadLinks, job.GoneDirs = "", nil, nil
 	if l := job.Ledger; l != nil {
 		job.Ledger = &Ledger{Merged: l.Merged, Unmerged: l.Unmerged, Joined: l.Joined, Repeats: l.Repeats}
 	}

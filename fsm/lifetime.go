@@ -21,7 +21,7 @@ var lifetimes = [...][]string{
 		"Health", "Unanswered", "Users", "Moved", "Sightings", "Arrived", "LacksKeys", "Contender",
 		"ExcludesContents", "AnnouncedExcludes", "Journal",
 	},
-	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey", "Attempt", "Check"},
+	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey", "Attempt", "Check", "SourceDirs"},
 	perPass: {
 		"Renewed", "State", "Reason", "Class", "Pass", "Started", "Finished", "PrevStart", "PrevEnd", "Ended", "Wrote",
 		"PrevWrote", "Unseen", "PassClock", "SkewNanos", "Listing", "Unfinished", "TasksDone", "TasksLost", "Counts",
@@ -31,7 +31,7 @@ var lifetimes = [...][]string{
 		"TimedFrom", "Reserved", "Awaiting", "LeftBehind", "Workers", "Buckets", "NextBuckets", "Bucket",
 		"ChangeRecords", "RecentDeletions", "RecentOwnDeletions", "Live", "ProtectSince", "PassGeneration", "Directory", "Followed",
 		"FollowsSwitch", "Diagnosis", "Sharing", "SwitchVersions", "Snapshots", "FinishNotes", "MarkersDue",
-		"ExcludedCopies", "ACLsDue", "Ahead", "DeadLinks", "RepairedBy", "ChangingRetried",
+		"ExcludedCopies", "ACLsDue", "Ahead", "DeadLinks", "RepairedBy", "ChangingRetried", "GoneDirs",
 		"FollowedLost", "RefreshesProperties", "PrevDeleted", "BucketRecords", "Grown", "Folders", "AfterAttempt", "InAttempt", "NewestFound",
 	},
 }

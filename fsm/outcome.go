@@ -25,8 +25,18 @@ func (j *Job) decideOutcome(c FinishPass, level int) {
 	if level >= 1 && j.FoundNothing() {
 		j.State, j.Reason = Failed, j.NothingReason()
 	}
+	if j.State != Failed && j.lacksMatch() {
+		j.State, j.Reason = Failed, "nothing at the source matches; to accept that, set require_match=false"
+	}
 	if j.SourceEmptied() {
 		j.State, j.Reason = Failed, fmt.Sprintf("the source lists nothing any more, where it listed %d objects before; nothing was changed at the destination", j.PrevListed)
+	}
+	if j.hasGoneDirs() {
+		reason := j.goneReason()
+		if j.Counts.Failed+j.TasksLost > 0 {
+			reason = j.Reason + "; " + reason
+		}
+		j.State, j.Reason = Failed, reason
 	}
 	j.endDeletes(level)
 	j.endMoves()
@@ -41,10 +51,10 @@ func (j *Job) ForeseenFailure() string {
 }
 
 // SourceEmptied reports whether the source of a scheduled job is empty although an earlier pass
-// found objects in it. Scheduled jobs run unattended, so a missing mount or a renamed prefix could
-// otherwise go unnoticed.
+// found objects in it. Scheduled jobs run unattended, so a renamed prefix could otherwise go unnoticed.
+// A directory with SourceDirs may be emptied, because GoneDirs shows whether it is still the same.
 func (j *Job) SourceEmptied() bool {
-	mayBeEmpty := j.Limits.Move || j.Limits.Delete.AllowEmpty
+	mayBeEmpty := j.Limits.Move || j.Limits.Delete.AllowEmpty || j.SourceDirs != nil
 	if !j.Limits.recurs() || mayBeEmpty {
 		return false
 	}
@@ -74,3 +84,8 @@ func (j *Job) FoundNothing() bool {
 
 // lacksKeys reports whether the pass did not find all keys that the job requires.
 func (j *Job) lacksKeys() bool { return j.Limits.KeysRequired && j.Counts.Vanished > 0 }
+
+// lacksMatch reports whether the pass has selected no object, although the job requires one.
+func (j *Job) lacksMatch() bool {
+	return j.Limits.RequireMatch && j.Type == TypeCopy && selectedObjects(j.Counts)+j.Counts.Kept == 0
+}

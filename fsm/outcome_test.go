@@ -19,6 +19,12 @@ func TestDecideOutcome(t *testing.T) {
 		{"a required key is missing", func(s *scene) {
 			s.job.Limits.KeysRequired, s.job.Counts.Vanished = true, 1
 		}, Failed},
+		{"a directory has gone", func(s *scene) { s.job.GoneDirs = []string{"vol/"} }, Failed},
+		{"a required match", func(s *scene) { s.job.Limits.RequireMatch, s.job.Counts = true, Counts{Skipped: 1} }, Succeeded},
+		{"a match that update keeps", func(s *scene) {
+			s.job.Limits.RequireMatch, s.job.Counts = true, Counts{Filtered: 1, Kept: 1}
+		}, Succeeded},
+		{"no match", func(s *scene) { s.job.Limits.RequireMatch, s.job.Counts = true, Counts{Filtered: 1} }, Failed},
 		{"all required keys exist", func(s *scene) { s.job.Limits.KeysRequired = true }, Succeeded},
 		{"no listed key exists", func(s *scene) {
 			s.spec(`{"filter":{"keys_from":"l"}}`)
@@ -79,6 +85,7 @@ func TestSourceEmptied(t *testing.T) {
 		{"a single run", func(s *scene) { s.job.Limits = JobLimits{} }, false},
 		{"a move", func(s *scene) { s.job.Limits.Move = true }, false},
 		{"allow_empty", func(s *scene) { s.job.Limits.Delete.AllowEmpty = true }, false},
+		{"a tracked directory", func(s *scene) { s.job.SourceDirs = &SourceDirs{} }, false},
 		{"not empty", func(s *scene) { s.job.Counts.Listed = 1 }, false},
 		{"always empty", func(s *scene) { s.job.PrevListed = 0 }, false},
 		{"the listing failed", func(s *scene) { s.job.TasksLost = 1 }, false},

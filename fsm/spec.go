@@ -39,6 +39,8 @@ type Spec struct {
 	Window    string     `json:"window,omitempty" level:"1"`
 	StopAfter StopAfter  `json:"stop_after,omitzero" level:"1"`
 	Delete    DeleteSpec `json:"delete,omitzero" level:"1"`
+	// RequireMatch makes a pass of a copy job fail if it selects no object.
+	RequireMatch bool `json:"require_match,omitempty" level:"8"`
 	// whether to keep destination objects that are newer than the source's
 	Update bool `json:"update,omitempty" level:"1"`
 	// BackupDir is a directory within the destination that receives objects before they are

@@ -159,6 +159,7 @@ func TestTextMatchesAreFound(t *testing.T) {
 // Records and queues store these sentences without codes, so rewording one would change a decision.
 func TestSentencesWithoutCodesAreStillProduced(t *testing.T) {
 	for _, c := range []struct{ pkg, text string }{
+		{"fsm", `"; is it mounted? `},
 		{"internal/job", `"only subdirectories become buckets`},
 		{"scheduler/follow", `"bucket " + bucket + ": "`},
 		{"transfer", `"the listing is now empty`},

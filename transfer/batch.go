@@ -39,13 +39,14 @@ type batch struct {
 	deferred         []byte        // the lines of the deferred keys
 	deferredLines    int64         // the number of lines in deferred
 	wrote            []written
-	inherited        []string         // the keys that the task's previous owner may have written but not flushed
-	demoted          []Settled        // the copies that failed the check against the destination's listing
-	newest           time.Time        // the latest listed time of an object that the batch wrote
-	newestFound      int64            // see Advance.NewestFound
-	snapshots        string           // see Advance.Snapshots
-	excludedCopies   []ExcludedCopies // see Advance.ExcludedCopies
-	err              error            // the first error from records; if set, the batch cannot advance
+	inherited        []string          // the keys that the task's previous owner may have written but not flushed
+	demoted          []Settled         // the copies that failed the check against the destination's listing
+	newest           time.Time         // the latest listed time of an object that the batch wrote
+	newestFound      int64             // see Advance.NewestFound
+	snapshots        string            // see Advance.Snapshots
+	excludedCopies   []ExcludedCopies  // see Advance.ExcludedCopies
+	sourceDirs       *store.SourceDirs // see Advance.SourceDirs
+	err              error             // the first error from records; if set, the batch cannot advance
 	started          time.Time
 }
 
@@ -166,6 +167,11 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 		return false, err
 	}
 	a.Done, a.Cuts = done, cuts
+	if t.reliesOnAbsence(&a) {
+		if a.GoneDirs, err = t.findGoneDirs(ctx); err != nil {
+			return false, err
+		}
+	}
 	a.Deferred, err = t.spoolDeferred(ctx, b)
 	if err != nil {
 		return false, err
@@ -182,7 +188,7 @@ func (t *taskRun) spoolBatch(ctx context.Context, b *batch) (a Advance, err erro
 		From: b.from, To: b.to, FromLine: b.fromLine, ToLine: b.toLine, Counts: b.counts,
 		Objects: b.objects, Bytes: b.bytes, Digest: b.digest, Newest: b.newest,
 		Unordered: t.job.Order.ConfirmsByStat(), Overflow: b.overflow, Lost: b.lost, Replaced: b.replaced, Unread: b.unread,
-		Snapshots: b.snapshots, ExcludedCopies: b.excludedCopies,
+		Snapshots: b.snapshots, ExcludedCopies: b.excludedCopies, SourceDirs: b.sourceDirs,
 	}
 	if t.policy.keepsNewer {
 		a.NewestFound = b.newestFound

@@ -92,6 +92,9 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 		if why == reasonMoving && t.job.withholds(o) {
 			s.Counts.Withheld = 1
 		}
+		if t.failsToEmpty(o) {
+			s.Counts.Undeleted = 1
+		}
 		t.job.Deletes.countContested(&s.Counts, o, why)
 		return s
 	}
@@ -328,6 +331,9 @@ const reasonRecent = "it was written during this pass or just before it began"
 func (e *taskEnv) keepReason(o *store.Object) string {
 	if why := e.job.scopeReason(o); why != "" {
 		return why
+	}
+	if e.isRetired(o.Key) {
+		return reasonRetired
 	}
 	if e.preserves(o) {
 		return e.preservedReason(o)

@@ -190,7 +190,7 @@ func TestWhichKeysAreExtras(t *testing.T) {
 		"a folder":                 {inOrder(key("d/", 0), listedAs(store.KindDir)), false},
 		"a migration's folder":     {inOrder(key("d/", 0), listedAs(store.KindDir), x.allKinds), true},
 		"an unreadable directory":  {unreadableDir("d/"), true},
-		"lost+found":               {unreadableDir("m/lost+found/"), false},
+		"a copied lost+found":      {unreadableDir("m/lost+found/"), true},
 		"unreadable, but excluded": {inOrder(unreadableDir("d/"), func(s x) { s.job.Filter.Exclude = []string{"d/**"} }), false},
 		"a backup":                 {func(s x) { s.job.Filter.Reserved = []string{"d/"} }, false},
 		"a temporary object":       {key(store.ProbePrefix("00", "")+"1.0"+store.TempSuffix, 1), false},
@@ -332,4 +332,24 @@ func TestWhichDeletionsRecordTheirCtime(t *testing.T) {
 		s.job.noteLinked(&r, s.dst)
 		return !r.StoredAt.IsZero()
 	})
+}
+
+func TestUnreadableDirectoryIsUndeleted(t *testing.T) {
+	type x = *extraScene
+	unreadable := func(s x) { s.o.Key, s.o.Size, s.o.Kind, s.o.Err = "d/", 0, store.KindDir, fs.ErrPermission }
+	for name, c := range map[string]struct {
+		change extraStep
+		want   int64
+	}{
+		"a sync":        {func(x) {}, 1},
+		"a plan":        {x.onlyPlans, 0},
+		"excluded":      {func(s x) { s.job.Filter.Exclude = []string{"d/**"} }, 0},
+		"another job's": {func(s x) { s.job.Deletes.Others = func(string) string { return "shared" } }, 0},
+		"readable":      {func(s x) { s.o.Err = nil }, 0},
+	} {
+		s, run := newExtraScene(t, inOrder(unreadable, c.change))
+		if got := run.extraRecord(s.o, "").Counts.Undeleted; got != c.want {
+			t.Errorf("%s: extraRecord() counts %d undeleted objects, want %d", name, got, c.want)
+		}
+	}
 }

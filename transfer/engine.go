@@ -126,6 +126,9 @@ type Task struct {
 	// PassObjects is the number of objects that the pass has listed so far, or 0 if that is unknown.
 	PassObjects int64
 
+	// SourceDirs is the job's record of its source. It is nil while the cluster cannot keep one.
+	SourceDirs *store.SourceDirs
+
 	Finishing Finishing // set only for a Finish task
 	// ConfirmsDirs is set for a scan whose directories Job.ListingNode must confirm.
 	ConfirmsDirs bool
@@ -166,6 +169,8 @@ type Advance struct {
 	Snapshots        string       // the name of a snapshot directory that a first pass copies; "" if none was met
 	// ExcludedCopies holds the directories that a scan has found since its previous advance.
 	ExcludedCopies []ExcludedCopies
+	SourceDirs     *store.SourceDirs // replaces the job's record of its source; may be nil
+	GoneDirs       []string          // the directories in that record that have gone
 }
 
 // Counts holds changes to the object and byte counts, by outcome.

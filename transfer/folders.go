@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"path"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -40,9 +39,20 @@ func (job *Job) isStaleFolder(p listing.Pair) bool {
 }
 
 // mayHideExtras reports whether a directory that only the destination has cannot be read, and so may hold
-// objects that the job covers. The lost+found of a file system is readable only by root.
+// objects that the job covers.
 func (job *Job) mayHideExtras(dir *store.Object) bool {
-	return dir.Err != nil && path.Base(dir.Key) != "lost+found" && job.Filter.FolderReason(dir.Key) == ""
+	return dir.Err != nil && job.Filter.FolderReason(dir.Key) == ""
+}
+
+// failsToEmpty reports whether dir is an unreadable directory whose objects the pass would have to delete.
+func (e *taskEnv) failsToEmpty(dir *store.Object) bool {
+	switch job := e.job; {
+	case dir.Kind != store.KindDir, !job.Deletes.applied(), !job.mayHideExtras(dir):
+		return false
+	case job.Deletes.isShared(dir.Key), e.protectsKey(dir.Key): // It may be another job's, or an application's.
+		return false
+	}
+	return !e.isRetired(dir.Key)
 }
 
 // unlistedPair returns the pair that listings would yield for an entry that only the destination has.

@@ -70,6 +70,9 @@ func (t *taskRun) newKeyHandler() handler.Handler {
 	if t.job.ListingNode != nil {
 		h = listerHandler{h}
 	}
+	if t.job.List != nil && len(t.job.MissingReasons) > 0 {
+		h = requiredHandler{h}
+	}
 	if t.job.Watched {
 		h = watchingHandler{h}
 	}

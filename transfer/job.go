@@ -37,6 +37,10 @@ type Job struct {
 	PreviewedEmptyDirs int64
 	// PreviewedExcludedCopies holds the first such directories that Engine.Preview found.
 	PreviewedExcludedCopies []ExcludedCopies
+	// PreviewedDirs is the record of the source from which Engine.Preview starts, and PreviewedGoneDirs holds
+	// the directories in it that have gone.
+	PreviewedDirs     store.SourceDirs
+	PreviewedGoneDirs []string
 
 	Traffic *request.Traffic // counts the job's traffic on this node; may be nil
 	// OnSnapshots is called with a snapshot directory whose files a preview or a first pass would copy, once for

@@ -68,6 +68,10 @@ type Options struct {
 	NoServerSideCopy    bool // never ask the destination to copy an object itself
 	RecordMD5           bool // record the MD5 of every copied or equal object; see md5.go
 
+	// MissingReasons holds the reasons for skipping an entry, such as "socket", with which a name in the job's
+	// list counts as missing.
+	MissingReasons []string
+
 	// Requested is nil unless the job sets values on its copies, or has a customer key for them.
 	Requested *Requested
 	// RemoveStaleMarkers allows the job to remove the delete markers that only the destination has.

@@ -23,8 +23,15 @@ import (
 // Preview compares the listings of the source and the destination, and calls visit in key order for
 // every source object and every destination-only key. It writes nothing.
 func (e *Engine) Preview(ctx context.Context, job *Job, visit func(Preview) error) error {
-	t := newTaskRun(e.detachedEnv(job, &Task{}, request.NoLease{}))
+	t := newTaskRun(e.detachedEnv(job, &Task{SourceDirs: &job.PreviewedDirs}, request.NoLease{}))
 	t.predicts = true
+	_, err := t.surveyDirs(ctx)
+	if err == nil {
+		job.PreviewedGoneDirs, err = t.findGoneDirs(ctx)
+	}
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	p := t.newPreviewer(ctx, job.previewMoves(visit))
 	defer p.workers.Wait()

@@ -90,6 +90,10 @@ func (t *taskRun) scan(ctx context.Context) error {
 		// Only the first scan makes small cuts, because later scans start when copies are already
 		// running.
 		s.first = true
+		var err error
+		if s.batch.sourceDirs, err = t.surveyDirs(ctx); err != nil {
+			return err
+		}
 	}
 	search, cancel := context.WithCancel(ctx)
 	split := t.newScanSplitter(j)

@@ -88,7 +88,7 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 	limits.AwaitArchived, limits.Schedule = spec.Archived == "restore", spec.Schedule
 	limits.Window, limits.StopAfter = spec.Window, spec.StopAfter
 	limits.Placement, limits.Watch, limits.KeysRequired = spec.Placement, spec.Watch, spec.Filter.KeysRequired
-	limits.Move = spec.Move.Enabled
+	limits.Move, limits.RequireMatch = spec.Move.Enabled, spec.RequireMatch
 	if spec.Delete.Mode == conf.DeleteApply {
 		// The value was validated at submission. If it were invalid, the result 0 would delete
 		// nothing.

@@ -36,6 +36,12 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 		PassState: transfer.PassState{PassStart: time.Now().Add(open.source.clockOffset())},
 	}
 	job.Requested = requestedOf(&spec)
+	if spec.Filter.KeysRequired {
+		job.MissingReasons = []string{"socket", "pipe", "device"}
+		if !open.source.at.Options.Has("links") { // With links=skip, the user has asked to leave them out.
+			job.MissingReasons = append(job.MissingReasons, store.ReasonSymlink)
+		}
+	}
 	job.KeepNewer = spec.Migration.KeepNewer
 	job.Revives = spec.Migration.Revives(open.source.at.Bucket)
 	job.HideNewerVersions = spec.Migration.HideNewer

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -127,6 +128,8 @@ func (r *Report) finishedResult() result {
 		return result{caveat, r.unproven()}
 	case buckets.text != "":
 		return buckets
+	case reasoncode.IsSourceGone(j.Reason):
+		return result{caveat, display.Printable(j.Reason)}
 	case job.FoundNothing(j) && c.DeadLinks > 0:
 		return result{caveat, "the list has nothing but dead links; check its URLs"}
 	case job.FoundNothing(j):

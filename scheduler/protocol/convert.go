@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // KeyBound converts a key bound from the engine's form, in which "" means unbounded, to the state's
@@ -93,6 +94,14 @@ func EngineUpload(u *fsm.Upload) transfer.Upload {
 	return up
 }
 
+// EngineDirs converts a job's record of its source, which may be nil.
+func EngineDirs(dirs *fsm.SourceDirs) store.SourceDirs {
+	if dirs == nil {
+		return store.SourceDirs{}
+	}
+	return store.SourceDirs(*dirs)
+}
+
 // AdvanceCommand converts a task's progress to an AdvanceTask command. The leader fills in the
 // time.
 func AdvanceCommand(held fsm.TaskEpoch, a transfer.Advance) fsm.AdvanceTask {
@@ -103,6 +112,7 @@ func AdvanceCommand(held fsm.TaskEpoch, a transfer.Advance) fsm.AdvanceTask {
 		Parts: resultFrom(a.Parts), Unordered: a.Unordered, Lost: a.Lost, Replaced: a.Replaced, Unread: a.Unread,
 		Folders: StateSegment(a.Folders), Unanswered: StateSegment(a.Unanswered), NewestFound: a.NewestFound,
 		Snapshots: a.Snapshots, Deferred: StateSegment(a.Deferred), DeadLinks: StateSegment(a.DeadLinks),
+		SourceDirs: (*fsm.SourceDirs)(a.SourceDirs), GoneDirs: a.GoneDirs,
 	}
 	if !a.Newest.IsZero() {
 		cmd.Newest = a.Newest.UnixNano()

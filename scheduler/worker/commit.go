@@ -47,6 +47,7 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 	// command too large.
 	if errors.Is(err, fsm.ErrTooLarge) {
 		cmd.ExcludedCopies = cmd.ExcludedCopies[:min(len(cmd.ExcludedCopies), 1)]
+		cmd.SourceDirs, cmd.GoneDirs = nil, cmd.GoneDirs[:min(len(cmd.GoneDirs), 1)]
 		err = t.commit(ctx, cmd.WithoutKeyRanges())
 	}
 	if err != nil {

@@ -161,6 +161,9 @@ func (w *Worker) runEngine(ctx context.Context, job *transfer.Job, t *leasedTask
 	}
 	task.Group, task.Priority, task.ConfirmsDirs = t.job.Root(), t.job.Priority, t.confirmsDirs
 	task.Markers, task.PassObjects = transfer.MarkerRule(t.markers), t.job.Counts.Listed
+	if w.level.Load() >= 8 {
+		task.SourceDirs = new(protocol.EngineDirs(t.job.SourceDirs))
+	}
 	if task.Delete {
 		task.Spares, task.Approved = t.job.WhyNoMoreDeleted(), t.job.DeletionsApproved()
 	}

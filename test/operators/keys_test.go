@@ -102,6 +102,7 @@ var leftOut = map[string]string{
 	"destination.secret_key":    noCredentials,
 	"destination.session_token": noCredentials,
 	"filter.keys_from":          noList,
+	"require_match":             "it only fails a pass that selects nothing",
 	"filter.keys_required":      noList,
 	"limits.host_connections":   noList,
 	"limits.host_requests":      noList,

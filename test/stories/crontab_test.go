@@ -15,6 +15,8 @@ type host interface {
 	run(name string) (r result, proven bool)
 	// start starts one pass, and returns a function that kills the process that runs it.
 	start(name string) (kill func())
+	// restart runs one pass from scratch.
+	restart(name string) (r result, proven bool)
 	// finish takes the last steps of a migration.
 	finish(name string) result
 	// forget is called before a line is replaced.
@@ -64,6 +66,12 @@ func runAfter(wait time.Duration) func(*story, bool, []string) {
 			}
 		}
 	}
+}
+
+func (s *story) restart(args []string) {
+	r, proven := s.host.restart(args[0])
+	s.record(r)
+	s.checkOrdinaryRun(args[0], r, proven)
 }
 
 func (s *story) checkOrdinaryRun(name string, r result, proven bool) {

@@ -16,6 +16,7 @@
 //	[!] night NAME...   waits for a night, and then runs them
 //	[!] weeks NAME...   waits much longer, and then runs them
 //	[!] finish NAME     finishes a migration with --final, or with a cutover on a node
+//	restart NAME        runs a line with --restart, or after "ctl redo" on a node
 //	code N              checks the exit code of the last local run
 //	crash NAME N        runs a line, and kills Brigade during its Nth upload
 //	advice VAR REGEXP   sets VAR to the first group that REGEXP matches in the last run's output

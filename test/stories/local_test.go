@@ -10,8 +10,14 @@ import (
 // localHost runs each line as a command, as cron does.
 type localHost struct{ s *story }
 
-func (h localHost) run(name string) (result, bool) {
-	r := h.s.brigade(h.s.line(name)...)
+func (h localHost) run(name string) (result, bool) { return h.runLine(h.s.line(name)) }
+
+func (h localHost) restart(name string) (result, bool) {
+	return h.runLine(append(h.s.line(name), "--restart"))
+}
+
+func (h localHost) runLine(line []string) (result, bool) {
+	r := h.s.brigade(line...)
 	if r.code == 1 || r.code == 2 {
 		// The job may not have started, in which case @last is an earlier run.
 		return r, false

@@ -135,6 +135,12 @@ func (h *nodeHost) run(name string) (result, bool) {
 	return r, status.Verdict.Proven
 }
 
+func (h *nodeHost) restart(name string) (result, bool) {
+	h.s.mustSucceed(h.ctl("redo", name, "--yes"))
+	*h.jobs[name] = nodeJob{running: true}
+	return h.run(name)
+}
+
 func (h *nodeHost) awaitPass(name string) (status jobStatus) {
 	job := h.jobs[name]
 	ended := eventually(func() bool {

@@ -32,6 +32,7 @@ type filterFlags struct {
 	links                   string
 	copyLinks, emptyDirs    bool
 	oneFileSystem           bool
+	namesOptional           bool // filter.keys_required is false; set by RequireNames
 }
 
 // patternArg is one occurrence of --include, --exclude, --include-from or --exclude-from.
@@ -237,17 +238,18 @@ const KeysRequired = "filter.keys_required"
 
 // RequireNames makes a pass of j fail if the source lacks a name in --files-from, unless the user has
 // decided otherwise. Apply must have been called.
-func RequireNames(j *conf.Job) {
+func (f *JobFlags) RequireNames(j *conf.Job) {
 	if j.HasFilesFrom() && !j.Written(KeysRequired) {
 		j.Filter.KeysRequired = true
 	}
+	f.filters.namesOptional = !j.Filter.KeysRequired
 }
 
 // NamesLeftOut returns how many names in --files-from a pass has left out against the user's wishes,
 // given the numbers of keys that it did not find and of symbolic links that it skipped.
 func (f *JobFlags) NamesLeftOut(missing, links int64) int64 {
 	switch {
-	case len(f.filters.filesFrom) == 0:
+	case len(f.filters.filesFrom) == 0, f.filters.namesOptional:
 		return 0
 	case f.filters.links == "skip":
 		return missing

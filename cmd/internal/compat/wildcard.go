@@ -36,7 +36,11 @@ func (l *line) expandWildcard() error {
 	if l.needsMatch() && lacksMatch(dir, pattern) {
 		return exitcode.FatalError(fmt.Errorf("nothing matches %s, so nothing was copied", display.Printable(l.places[0])))
 	}
-	if l.Expanded != nil && !slices.ContainsFunc(l.flags, changesSelection.MatchString) {
+	isOnlyPattern := !slices.ContainsFunc(l.flags, changesSelection.MatchString)
+	if isOnlyPattern && l.passesNeedMatch() {
+		flags = append(flags, "--set=require_match=true")
+	}
+	if l.Expanded != nil && isOnlyPattern {
 		location, _ := splitOptions(l.places[0])
 		l.Expanded(location)
 	}
@@ -55,6 +59,19 @@ var runsLater = lazyre.New(`^--(watch|follow|settle|every)\b|^(--set=)?(watch|sc
 func (l *line) needsMatch() bool {
 	onlyReads := slices.Contains([]string{"check", "ls", "size", "plan", listVerb}, l.verb)
 	return isLocal(l.places[0]) && !onlyReads && !slices.ContainsFunc(l.flags, runsLater.MatchString)
+}
+
+var (
+	repeats = lazyre.New(`^--(follow|settle|every)\b|^(--set=)?schedule\b`)
+	// maySelectNothing matches the arguments with which a pass may have nothing to do despite a match, or
+	// waits for one, and the user's own choice.
+	maySelectNothing = lazyre.New(`^--(since|(min|max)-(age|size)|watch)\b|^(--set=)?(watch|require_match)\b`)
+)
+
+// passesNeedMatch reports whether the line's job runs unattended, so that each pass must check its wildcard.
+func (l *line) passesNeedMatch() bool {
+	isUnattended := slices.ContainsFunc(l.flags, repeats.MatchString)
+	return isUnattended && !slices.ContainsFunc(l.flags, maySelectNothing.MatchString)
 }
 
 // lacksMatch reports whether a directory is known to have nothing that matches a pattern.

@@ -100,7 +100,7 @@ Exit codes:
 					return exitcode.UsageError(err)
 				}
 				a.Warn(notes)
-				cli.RequireNames(j)
+				own.RequireNames(j)
 				if err := a.ConfirmLock(j, yes || dryRun || plan); err != nil {
 					return err
 				}

@@ -213,3 +213,14 @@ func TestRemovalNamesAListWithoutAMatch(t *testing.T) {
 		t.Errorf("rm printed %q although it found a name, want no such note", stderr)
 	}
 }
+
+func TestRepeatedWildcardWithoutAMatchFails(t *testing.T) {
+	t.Parallel()
+	b := sourceOf(t, "notes")
+	pattern := filepath.Join(b.Src, "*.gz")
+	for flag, want := range map[string]int{
+		"--json": exitcode.Failed, "--set=require_match=false": exitcode.OK, "--max-age=1h": exitcode.OK,
+	} {
+		b.Run(want, "import", pattern, t.TempDir(), "--settle", flag)
+	}
+}

@@ -62,7 +62,7 @@ func (f *importFlags) configure(j *conf.Job) (_ *conf.Job, err error) {
 	if f.notes, err = f.Apply(j); err != nil {
 		return nil, err
 	}
-	cli.RequireNames(j)
+	f.RequireNames(j)
 	if err := f.configureWatch(j); err != nil {
 		return nil, err
 	}

@@ -67,11 +67,11 @@ func (a *app) follow(ctx context.Context, f *importFlags, args []string) error {
 }
 
 // sourceEmptied reports whether the pass listed no objects although an earlier pass listed some,
-// and updates *listed. It catches an unmounted source directory in unattended runs. A move empties
-// its source on purpose, and an empty list says nothing about the source.
+// and updates *listed. It catches a renamed prefix in unattended runs. A move empties its source on
+// purpose, an empty list says nothing about the source, and the pass itself judges a directory.
 func (f *importFlags) sourceEmptied(listed *int64) bool {
-	moved := f.ended != nil && f.ended.Limits.Move
-	if moved || f.emptyList {
+	mayBeEmpty := f.ended != nil && (f.ended.Limits.Move || f.ended.SourceDirs != nil)
+	if mayBeEmpty || f.emptyList {
 		return false
 	}
 	if f.ended == nil || f.ended.Counts.Listed == 0 {

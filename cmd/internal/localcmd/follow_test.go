@@ -80,22 +80,22 @@ func TestSettle(t *testing.T) {
 	b.CheckCopied()
 }
 
-// TestFollowedSourceIsEmptied: it may not be mounted any more, and nobody looks.
-func TestFollowedSourceIsEmptied(t *testing.T) {
+// TestFollowedBucketIsEmptied: its prefix may have been renamed, and nobody looks.
+func TestFollowedBucketIsEmptied(t *testing.T) {
 	t.Parallel()
-	b := treetest.NewBench(t)
+	b, other := sourceOf(t), sourceOf(t, "d/9")
+	bucket, _ := startBucket(t)
+	other.Run(exitcode.OK, "copy", other.Src, bucket)
 	end := make(chan int, 1)
 	go func() {
-		end <- tree.Run(context.Background(), b.App, []string{"import", b.Src, b.Dst, "--every", "10ms", "--json"})
+		end <- tree.Run(context.Background(), b.App, []string{"import", bucket, b.Dst, "--every", "10ms", "--json"})
 	}()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	over := time.After(treetest.Patience)
 	for emptied := false; !strings.Contains(b.Stderr.String(), "the source is now empty"); {
 		if _, err := os.Stat(filepath.Join(b.Dst, "d/9")); err == nil && !emptied {
-			if err := os.RemoveAll(filepath.Join(b.Src, "d")); err != nil {
-				t.Fatal(err)
-			}
+			other.Run(exitcode.OK, "rm", inBucket(bucket, "d/9"), "--yes")
 			emptied = true
 		}
 		select {

@@ -25,7 +25,8 @@ const emptySourceRemedy = "check the source and the filters; to delete everythin
 // noteHeldDeletions states the problem and its remedy in one line, for the runs that print no report.
 func (c *console) noteHeldDeletions(e *ending, result *localrun.Result) {
 	f, why := c.flags, result.HeldDeletions()
-	if why == "" || result.Job.Watching() {
+	reasonHasRemedy := len(result.Job.GoneDirs) > 0
+	if why == "" || result.Job.Watching() || reasonHasRemedy {
 		return
 	}
 	if result.Remedy == nil { // Only an empty source has none.

@@ -65,7 +65,7 @@ func (f *importFlags) looksMistaken() bool {
 		return true
 	case j.Limits.Move: // An earlier run may have moved every object that the filters select.
 		return false
-	case f.emptyList:
+	case f.emptyList, j.HasRetiredSource():
 		return false
 	default:
 		return j.Counts.Found() == 0 || f.last.noneIncluded

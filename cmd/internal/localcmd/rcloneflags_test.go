@@ -34,6 +34,11 @@ func TestFilesFromFailsIfANameIsLeftOut(t *testing.T) {
 			wantText(t, stderr, "1 name in --files-from matched no object")
 			wantTree(b, "a")
 		}
+		stdout, _ := b.Run(exitcode.Failed, "copy", b.Src, b.Dst, "--files-from", list, "--json")
+		if strings.Contains(strings.ReplaceAll(stdout, " ", ""), `"proven":true`) {
+			t.Errorf("a copy that has left out %s is proven, want not proven", name)
+		}
+		importWith(b, exitcode.OK, "--files-from", list, "--set", "filter.keys_required=false")
 	}
 	treetest.Rewrite(t, list, "a\nabsent\n")
 	importWith(b, exitcode.OK, "--set", "filter.keys_from="+list)

@@ -79,6 +79,7 @@ func (rn *Runner) DryRun(ctx context.Context) (*plan.DryRun, error) {
 			rn.since.apply(work.Filter)
 		}
 		if !rn.opts.Restart {
+			work.PreviewedDirs = protocol.EngineDirs(stored.SourceDirs)
 			pass := stored.Pass + 1
 			if act := nextAction(rn.env.Stores, stored, rn.want); act == resume || act == unpause {
 				pass, s.Resumes = stored.Pass, true

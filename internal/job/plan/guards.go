@@ -83,7 +83,7 @@ func (s *Survey) jobAfterPass(counts fsm.Counts) (*fsm.Job, error) {
 	}
 	if stored := s.stored(spec); stored != nil {
 		j.PrevListed = max(stored.PrevListed, stored.Counts.Listed)
-		j.Totals, j.FollowsSwitch = stored.Totals, stored.FollowsSwitch
+		j.Totals, j.FollowsSwitch, j.SourceDirs = stored.Totals, stored.FollowsSwitch, stored.SourceDirs
 	}
 	return j, nil
 }

@@ -219,6 +219,10 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 	if err := use(stop.Soft, work); err != nil {
 		return stop.WrapError(exitcode.FatalError(err))
 	}
+	if gone := work.PreviewedGoneDirs; len(gone) > 0 {
+		pass := fsm.Job{GoneDirs: gone}
+		s.warnOfPass(message.Stored(pass.ForeseenFailure()))
+	}
 	s.noteExcludedCopies(work.PreviewedExcludedCopies)
 	return stop.WrapError(stop.Soft.Err())
 }
@@ -233,7 +237,11 @@ func (s *Survey) noteExcludedCopies(found []transfer.ExcludedCopies) {
 		e.Dir = audit.KeyInBucket(s.bucket, e.Dir)
 		pass.ExcludedCopies = append(pass.ExcludedCopies, fsm.ExcludedCopies(e))
 	}
-	note := message.Join(doubt.Of(fsm.DoubtExcludedCopies).Explain(doubt.Facts{Job: &pass}))
+	s.warnOfPass(message.Join(doubt.Of(fsm.DoubtExcludedCopies).Explain(doubt.Facts{Job: &pass})))
+}
+
+// warnOfPass shows a message that the pass would end with.
+func (s *Survey) warnOfPass(note *message.Message) {
 	if s.Env.Warnings == nil { // A node's plan shows its notes as warnings.
 		s.notes = append(s.notes, note)
 		return

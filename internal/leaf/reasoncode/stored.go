@@ -172,6 +172,9 @@ func IsDefaultOfAction(text, actor string) bool {
 // IsNotAtSource reports whether an object was left out because the source does not have it.
 func IsNotAtSource(text string) bool { return text == "not at the source" }
 
+// IsSourceGone reports whether a pass has failed because a directory of its source has gone.
+func IsSourceGone(reason string) bool { return strings.Contains(reason, "; is it mounted? ") }
+
 // LacksRequestedValue reports whether a record says that an object lacks a value that the job sets.
 func LacksRequestedValue(record string) bool {
 	return strings.Contains(record, ", but the job requests ")

@@ -228,7 +228,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"migration.hide_newer", "migration.same_objects", "migration.defer_tags",
 		"archived", "restore.days", "restore.speed", "delete.mode", "delete.max", "delete.max_share", "delete.allowance", "delete.trash",
 		"rename_to", "update", "backup_dir", "log_files", "multipart.threshold", "multipart.part_size", "server_side_copy",
-		"max_failures", "retries", "on_error", "limits.bandwidth", "limits.requests", "priority",
+		"max_failures", "require_match", "retries", "on_error", "limits.bandwidth", "limits.requests", "priority",
 		"limits.host_connections", "limits.host_requests",
 		"schedule.every", "schedule.cron", "schedule.zone", "schedule.until_settled",
 		"window", "stop_after.bytes", "stop_after.objects", "stop_after.duration",

@@ -239,6 +239,7 @@ func (svc *Service) isSameSpec(known *fsm.Job, j *conf.Job, sides job.Sides) boo
 	}
 	now := job.SpecOf(svc.Env.Stores, j, sides)
 	now.Filter.KeysRequired = spec.Filter.KeysRequired // ctl add of release 0.6.0 did not set it
+	now.RequireMatch = spec.RequireMatch               // nor did 0.11.0 set this
 	if len(job.CompareSpecs(spec, now)) > 0 || spec.Limits != now.Limits || !slices.Equal(spec.Notify.Mail, now.Notify.Mail) {
 		return false
 	}

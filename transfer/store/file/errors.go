@@ -126,6 +126,9 @@ func (d *entryFailures) owns(key string, err error) bool {
 	case store.Auth, store.Permanent:
 		return true
 	case store.Transient:
+		if errors.Is(err, errOtherRoot) {
+			return false
+		}
 	default:
 		return false
 	}

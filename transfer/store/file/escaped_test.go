@@ -193,7 +193,7 @@ func TestEscapedTranslatesEveryKey(t *testing.T) {
 		"Abilities", "Check", "Close", "GivesAway", "Identity", "KeptTime", "ListsEmptyDirectories", "Place", "SamePlace", "Shares",
 		"Single", "SweepTemp", "DirChanged", "DirRights", "Modes", "UnlockDirs", "WantsBundles", "Clones", "RecoverWhileListing", "ShowAs",
 		"AssumeSingle", "KeepACLs", "MayHaveSMBACLs", "ShareDescriptor", "DetectsDelegations", "DescribeDir", "LocksDirectories", "TimeCall",
-		"ReadsLocally",
+		"ReadsLocally", "FindGone", "SurveyDirs",
 	} {
 		handled[keyless] = true
 	}

@@ -392,6 +392,12 @@ func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store
 		f = parent.child(name)
 		err = l.newReader().open(ctx, parent.dir.Dir, f)
 	}
+	if isAbsent(err) {
+		err = l.confirmAbsence(f.prefix, err, func() error {
+			f = parent.child(name)
+			return l.newReader().open(ctx, parent.dir.Dir, f)
+		})
+	}
 	skip, isSkipped := errors.AsType[skipError](err)
 	switch {
 	case err == nil:
@@ -401,9 +407,6 @@ func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store
 		// A directory entry need not reveal that it is a mounted folder. Those of Wine do not.
 		return l.skippedDir(f.prefix, store.ReasonSymlink), nil
 	case isAbsent(err):
-		if err := l.checkGone(f.prefix); err != nil {
-			return l.unreadable(f.prefix, err)
-		}
 		return nil, nil
 	case errors.Is(err, errLink) && l.d.options.links != linksFollow:
 		return nil, nil // replaced in the meantime
@@ -422,12 +425,17 @@ func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store
 	return found, nil
 }
 
-// checkGone returns an error if a source still lists a path that a lookup has not found.
-func (l *lister) checkGone(path string) error {
+// confirmAbsence returns absent, the error of a lookup, unless a source still lists the path. If the path
+// exists again, it returns the result of lookUp.
+func (l *lister) confirmAbsence(path string, absent error, lookUp func() error) error {
 	if l.d.role != store.RoleSource {
-		return nil
+		return absent
 	}
-	return l.d.checkGone(path)
+	err := l.d.checkGone(path)
+	if errors.Is(err, errReappeared) {
+		return lookUp()
+	}
+	return cmp.Or(err, absent)
 }
 
 // skippedDir returns the listing entries for a directory that is not entered. A source lists it as
@@ -450,7 +458,7 @@ func (l *lister) unreadable(key string, err error) ([]store.Object, error) {
 	if l.d.role == store.RoleSource && l.startsInside(key) {
 		return nil, err // No entry within the bounds could stand for the keys that would be missed.
 	}
-	if !l.wants(key) {
+	if !l.wants(key) || l.d.role == store.RoleDestination && l.d.isSystemDir(key) {
 		return nil, nil
 	}
 	o := store.Object{Key: key, Kind: store.KindSkipped, Reason: "unreadable directory", Err: err}
@@ -522,16 +530,22 @@ func (l *lister) describe(f *frame, name string) statResult {
 		return statResult{unreadable: err}
 	}
 	var o store.Object
-	at, fresh, err := l.d.lstat(f.dir, name, l.fresh) // the entry itself; info may describe a link's target
-	info := at
-	if err == nil {
-		o, info, err = l.d.describe(f.dir.Dir, key, name, at)
-		o.Fresh = fresh
+	var at, info fs.FileInfo // at is the entry itself; info may describe a link's target
+	lookUp := func() (err error) {
+		var fresh bool
+		if at, fresh, err = l.d.lstat(f.dir, name, l.fresh); err == nil {
+			o, info, err = l.d.describe(f.dir.Dir, key, name, at)
+			o.Fresh = fresh
+		}
+		return err
+	}
+	err := lookUp()
+	if isAbsent(err) {
+		err = l.confirmAbsence(key, err, lookUp)
 	}
 	switch {
 	case isAbsent(err):
-		err := l.checkGone(key)
-		return statResult{gone: err == nil, unreadable: err}
+		return statResult{gone: true}
 	case errors.Is(err, errIsDir) && !f.within(info):
 		return statResult{gone: true}
 	case errors.Is(err, errIsDir):

@@ -142,6 +142,11 @@ func (r *dirReader) read(ctx context.Context, f *frame) (err error) {
 			}
 		}
 	}
+	if f.total == 0 {
+		if err := r.d.checkSameRoot(); err != nil {
+			return err
+		}
+	}
 	r.shape.add(f.depth, f.total-subdirs, subdirs)
 	f.sorted, err = newNames(ctx, s)
 	return err

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -89,6 +90,26 @@ func (d *disk) hasContent(key string, dir folder, names *os.File) (bool, error) 
 func (d *disk) isOtherFileSystem(info fs.FileInfo) bool {
 	root := d.held()
 	return root != nil && info.IsDir() && deviceOf(info) != deviceOf(root.dirID.info)
+}
+
+// isSystemDirName reports whether file systems keep a directory of this name for themselves.
+func isSystemDirName(name string) bool {
+	return name == "lost+found" || name == "System Volume Information"
+}
+
+// isSystemDir reports whether prefix has such a name, and is at the top of a mount.
+func (d *disk) isSystemDir(prefix string) bool {
+	if !isSystemDirName(path.Base(prefix)) {
+		return false
+	}
+	parent := parentOf(prefix)
+	top := filepath.Join(d.path, filepath.FromSlash(parent))
+	if root := d.held(); root != nil && root.identity.MountPoint != "" {
+		return top == root.identity.MountPoint || d.mountsBelow()[parent]
+	}
+	inner, innerErr := os.Stat(top) // This system has no mount table.
+	outer, outerErr := os.Stat(filepath.Dir(top))
+	return top == filepath.Dir(top) || innerErr == nil && outerErr == nil && deviceOf(inner) != deviceOf(outer)
 }
 
 var _ store.MountSkipper = (*disk)(nil)

@@ -120,12 +120,21 @@ func (d *disk) Unopenable(key string) error {
 	if d.single != nil || d.isLocal() {
 		return nil
 	}
-	return d.checkGone(key)
+	if err := d.checkGone(key); !errors.Is(err, errReappeared) {
+		return err
+	}
+	return nil
 }
 
-// checkGone is like Unopenable, for any file system.
+// errReappeared means that a name exists again after a lookup has missed it.
+var errReappeared = errors.New("the name was missing for a moment")
+
+// checkGone is like Unopenable, for any file system. It may also return errReappeared.
 func (d *disk) checkGone(key string) error {
 	const op = "open"
+	if err := d.checkSameRoot(); err != nil {
+		return err
+	}
 	prefix, name := splitKey(strings.TrimSuffix(key, "/"))
 	dir, err := d.openFolder(prefix)
 	if isAbsent(err) && prefix != "" {
@@ -145,8 +154,8 @@ func (d *disk) checkGone(key string) error {
 	case err != nil || !listed:
 		return classify(op, key, err)
 	}
-	if dir.isReachable(name) { // It has been created again, which the next pass will see.
-		return nil
+	if dir.isReachable(name) { // It has been created again, or the server's disk has returned.
+		return errReappeared
 	}
 	return &store.Error{
 		Op: op, Key: key, Class: store.Permanent, Err: errors.New("the directory lists this name, but the mount cannot open it"),

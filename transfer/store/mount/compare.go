@@ -41,7 +41,7 @@ func CompareMounts(a, b *Identity) (Result, Reason) {
 		return Unknown, OtherName
 	case a.Source != b.Source, a.MountRoot != b.MountRoot:
 		return Different, OtherFileSystem
-	case keepsBirthTimes(a) && differ(a.MountBorn, b.MountBorn), hasOtherTop(a, b):
+	case a.KeepsBirthTimes() && differ(a.MountBorn, b.MountBorn), hasOtherTop(a, b):
 		return Different, OtherInode
 	case mayBeOnOuterDisk(a, b):
 		return Unknown, MayBeUnmounted
@@ -69,7 +69,7 @@ func Compare(a, b *Identity) (Result, Reason) {
 	switch {
 	case result != Same && why != MayBeClone:
 		return result, why
-	case keepsBirthTimes(a) && differ(a.Born, b.Born):
+	case a.KeepsBirthTimes() && differ(a.Born, b.Born):
 		return Different, OtherInode
 	case a.Inode == 0, b.Inode == 0:
 		return Unknown, NotCreated
@@ -115,9 +115,9 @@ func hasOtherTop(a, b *Identity) bool {
 	return differ(a.MountInode, b.MountInode)
 }
 
-// keepsBirthTimes reports whether a directory's birth time never changes. For one that no SMB client has created,
+// KeepsBirthTimes reports whether a directory's birth time never changes. For one that no SMB client has created,
 // Samba shows the earliest of its other times.
-func keepsBirthTimes(dir *Identity) bool { return !IsSMB(dir.Type) }
+func (a *Identity) KeepsBirthTimes() bool { return !IsSMB(a.Type) }
 
 func inventInodes(a, b *Identity) bool { return a.InventsInodes || b.InventsInodes }
 

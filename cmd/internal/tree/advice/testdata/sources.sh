@@ -17,3 +17,7 @@ given 2 sync local:$PWD/src AWS:/bkt/in/; take 'use the path itself'
 given 2 sync $PWD/src AWS:/bkt/in/; from remotes_rclone.go; run 'run: (.*)'; again; holds .old/bkt/in $all
 cp src/a.log .old/bkt/odd; setfattr -n user.etag -v 0123456789abcdef0123456789abcdef .old/bkt/odd # its only checksum
 given 3 copyto old:bkt/odd got --set retries=0; add 'copy it with (--verify size)'; cmp got src/a.log
+
+## a source that has gone
+ok copy src dst; mv src drawer; mkdir src
+given 3 copy src dst; from fsm/gone.go; add --restart; again; holds dst $all
