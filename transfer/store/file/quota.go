@@ -53,6 +53,7 @@ func (d *disk) blameQuota(key string, isOversized bool, err error) error {
 	switch {
 	case isLimited:
 		blamed.Class, blamed.Hint = store.Permanent, "raise the quota of its directory or its owner, then run the job again"
+	case full.Code == "EROFS": // No space would help.
 	case !isOversized && d.oversized.Load() > 0:
 		blamed.Class = store.Transient
 	}
