@@ -221,7 +221,7 @@ func (w *keyWorker) confirmVanished(ctx context.Context, it *item, gone *keyResu
 				return nil, err
 			}
 		}
-		listed, err := listing.Contains(ctx, w.requests.Source(), src.Key)
+		listed, err := listing.ContainsName(ctx, w.requests.Source(), src.Key)
 		switch {
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)

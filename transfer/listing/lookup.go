@@ -209,9 +209,25 @@ func Contains(ctx context.Context, s request.Store, key string) (bool, error) {
 	return o != nil, err
 }
 
+// ContainsName is like Contains, for a name from a listing. A server that garbles a key does not find the
+// result as a prefix, so it also lists the keys nearby.
+func ContainsName(ctx context.Context, s request.Store, name string) (bool, error) {
+	o, err := findIn(ctx, s, name, store.ListOptions{MayOmit: true})
+	if o != nil || err != nil {
+		return o != nil, err
+	}
+	return Contains(ctx, s, name)
+}
+
 // find is a FindFunc that sends a new request for each key.
 func find(ctx context.Context, s request.Store, key string) (*store.Object, error) {
-	near := NewPager(s, store.ListOptions{From: store.JustBefore(key), To: store.Next(key), Prefix: key, Page: 1})
+	return findIn(ctx, s, key, store.ListOptions{Prefix: key})
+}
+
+// findIn returns the entry for key in a short listing with the given hints.
+func findIn(ctx context.Context, s request.Store, key string, opts store.ListOptions) (*store.Object, error) {
+	opts.From, opts.To, opts.Page = store.JustBefore(key), store.Next(key), 1
+	near := NewPager(s, opts)
 	defer near.Close()
 	for {
 		o, err := near.Peek(ctx)
