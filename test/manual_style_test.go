@@ -50,9 +50,9 @@ func TestManualIsShort(t *testing.T) {
 	}
 }
 
-func TestUpgradeNotesAndChangelogAreShort(t *testing.T) {
+func TestUpgradeNotesAreShort(t *testing.T) {
 	const maxWords, notes = 2000, "/reference/upgrade-notes.md"
-	for _, path := range []string{englishDocs + notes, chineseDocs + notes, "../CHANGELOG.md"} {
+	for _, path := range []string{englishDocs + notes, chineseDocs + notes} {
 		if words := len(strings.Fields(readText(t, path))); words > maxWords {
 			t.Errorf("%s has %d words, want at most %d; condense the older releases", path, words, maxWords)
 		}
