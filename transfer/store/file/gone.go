@@ -70,7 +70,8 @@ func (d *disk) SurveyDirs(known store.SourceDirs, excluded store.Pruner) (next s
 		}
 	}
 	for _, dir := range known.Mounts {
-		if slices.ContainsFunc(gone, func(above string) bool { return strings.HasPrefix(dir, above) }) {
+		hasGone := slices.ContainsFunc(gone, func(above string) bool { return strings.HasPrefix(dir, above) })
+		if hasGone || !d.tracksMount(dir, excluded) { // A later pass may include the mount again.
 			addMount(dir)
 		}
 	}

@@ -68,6 +68,18 @@ func TestFindGone(t *testing.T) {
 	}
 }
 
+func TestPassThatExcludesAMountRemembersIt(t *testing.T) {
+	root := t.TempDir()
+	write(t, root, "f")
+	must(t, os.Mkdir(filepath.Join(root, "vol"), 0o755))
+	d, want := open(t, root, store.RoleSource), []string{"vol/"}
+	known, err := d.SurveyDirs(store.SourceDirs{Mounts: want}, prunedDir("vol/"))
+	must(t, err)
+	if got, err := d.FindGone(known, prunedDir("")); err != nil || !slices.Equal(got, want) {
+		t.Errorf("FindGone() without the exclusion = %q, %v; want %q", got, err, want)
+	}
+}
+
 func TestRootWithInventedInodes(t *testing.T) {
 	was := rootID{inode: 1, capacity: 1600, modified: 10}
 	for now, want := range map[rootID]bool{
