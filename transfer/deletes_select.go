@@ -93,7 +93,7 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 			s.Counts.Withheld = 1
 		}
 		if t.failsToEmpty(o) {
-			s.Counts.Undeleted = 1
+			s.Record.Reason, s.Counts.Undeleted = staysFor+reasonUnreadableDir, 1
 		}
 		t.job.Deletes.countContested(&s.Counts, o, why)
 		return s

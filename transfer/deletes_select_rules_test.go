@@ -344,6 +344,7 @@ func TestUnreadableDirectoryIsUndeleted(t *testing.T) {
 		"a sync":        {func(x) {}, 1},
 		"a plan":        {x.onlyPlans, 0},
 		"excluded":      {func(s x) { s.job.Filter.Exclude = []string{"d/**"} }, 0},
+		"not included":  {func(s x) { s.job.Filter.Include = []string{"/k/**"} }, 0},
 		"another job's": {func(s x) { s.job.Deletes.Others = func(string) string { return "shared" } }, 0},
 		"readable":      {func(s x) { s.o.Err = nil }, 0},
 	} {

@@ -44,10 +44,14 @@ func (job *Job) mayHideExtras(dir *store.Object) bool {
 	return dir.Err != nil && job.Filter.FolderReason(dir.Key) == ""
 }
 
+const reasonUnreadableDir = "the directory cannot be read; make it readable, or exclude it"
+
 // failsToEmpty reports whether dir is an unreadable directory whose objects the pass would have to delete.
 func (e *taskEnv) failsToEmpty(dir *store.Object) bool {
 	switch job := e.job; {
 	case dir.Kind != store.KindDir, !job.Deletes.applied(), !job.mayHideExtras(dir):
+		return false
+	case job.Filter.SkipsDirectory(strings.TrimSuffix(dir.Key, "/")): // No include pattern can match in it.
 		return false
 	case job.Deletes.isShared(dir.Key), e.protectsKey(dir.Key): // It may be another job's, or an application's.
 		return false
