@@ -86,6 +86,14 @@ const (
 	HidesChildren        // writing "a" hides "a/b"
 )
 
+// WriterFinder is a Source that may know whether a process has a file open for writing.
+type WriterFinder interface {
+	// HasWriter reports whether a process is known to have the file open.
+	HasWriter(key string) bool
+	// MayHaveWriter is also true if that is unknown, as for the files of other users and machines.
+	MayHaveWriter(key string) bool
+}
+
 // FileRemover is a Source from which a move can delete files. It is the only way to change a file
 // system that was opened as a source.
 type FileRemover interface {

@@ -96,7 +96,10 @@ var errRewritten = errors.New("it is being modified in place, not just appended 
 // prepareRound checks that a file which may be growing can be copied.
 func (s sourceReader) prepareRound(ctx context.Context) error {
 	if !s.changes.growing {
-		return s.awaitIdle(ctx)
+		if err := s.awaitIdle(ctx); err != nil {
+			return err
+		}
+		return s.checkOpenFile(ctx)
 	}
 	if err := s.checkExtendsCopy(ctx); err != nil {
 		return err

@@ -24,6 +24,10 @@ var errUnfinished = errors.New("it is still growing and does not extend its copy
 // a whole copy can fit between two of them.
 const idleTime = 2 * time.Second
 
+// writerIdleTime is how long a file that is open for writing must be unchanged before it may replace a longer
+// copy. A compressor can take minutes to fill its buffer, but a database may stay open for ever.
+const writerIdleTime = 10 * time.Minute
+
 // firstIdlePause is the time until the first Stat of such a file. Each later pause is twice as long.
 const firstIdlePause = 100 * time.Millisecond
 
@@ -39,7 +43,7 @@ func (s sourceReader) endangersCopy() bool {
 	return !s.Options.Logs.Match(file.Key)
 }
 
-// mayBeUnfinished reports whether there is a sign that a program is still writing the file.
+// mayBeUnfinished reports whether a program may still be writing the file.
 func (s sourceReader) mayBeUnfinished() bool {
 	switch {
 	case s.changes.grew:
@@ -48,8 +52,31 @@ func (s sourceReader) mayBeUnfinished() bool {
 		return false
 	}
 	source, file := s.Options.original(s.src)
-	files, ok := source.(store.FileRemover)
-	return ok && files.HasWriter(file.Key)
+	files, ok := source.(store.WriterFinder)
+	return ok && files.MayHaveWriter(file.Key)
+}
+
+// checkOpenFile returns an error that wraps errUnfinished if the source is open for writing, and shorter than
+// the copy that it would replace.
+func (s sourceReader) checkOpenFile(ctx context.Context) error {
+	if s.Node.Now().Sub(s.src.ModTime) >= writerIdleTime || !s.endangersCopy() {
+		return nil
+	}
+	source, file := s.Options.original(s.src)
+	if files, ok := source.(store.WriterFinder); !ok || !files.HasWriter(file.Key) {
+		return nil
+	}
+	if s.Options.WriteOnly { // The key may have a copy.
+		return s.changedError(errUnfinished)
+	}
+	dst, err := s.lookUp(ctx, s.key)
+	switch {
+	case store.ClassOf(err) == store.NotFound:
+		return nil
+	case err == nil && dst.Size > s.src.Size:
+		return s.changedError(errUnfinished)
+	}
+	return err
 }
 
 // awaitIdle waits until a file that may be unfinished is idleTime old. It returns an error of class Changed

@@ -71,29 +71,32 @@ func TestGrowingFileReplacesOnlyWhatItExtends(t *testing.T) {
 // writtenFiles is a source whose files may be open for writing.
 type writtenFiles struct {
 	*memstore.Disk
-	store.FileRemover
-	open bool
+	open, hidden bool // hidden is set if the source cannot see writers
 }
 
-func (s *writtenFiles) HasWriter(string) bool { return s.open }
+func (s *writtenFiles) HasWriter(string) bool     { return s.open && !s.hidden }
+func (s *writtenFiles) MayHaveWriter(string) bool { return s.open || s.hidden }
 
 // A compressor pauses between its writes for longer than a copy takes.
 func TestFileThatGrowsInBursts(t *testing.T) {
 	for name, c := range map[string]struct {
-		open, grewSinceListing, wasChanging, finished bool
-		age                                           time.Duration
-		want                                          record.Outcome
-		waited                                        time.Duration
+		open, hidden, grewSinceListing, wasChanging, finished bool
+		age                                                   time.Duration
+		want                                                  record.Outcome
+		waited                                                time.Duration
 	}{
 		"open for writing":      {open: true, want: record.Changed, waited: 700 * time.Millisecond},
 		"grown since listing":   {grewSinceListing: true, want: record.Changed, waited: 700 * time.Millisecond},
 		"tried again":           {wasChanging: true, want: record.Changed, waited: 700 * time.Millisecond},
 		"finished just now":     {wasChanging: true, finished: true, want: record.Copied, waited: idleTime},
-		"open, but long idle":   {open: true, age: idleTime, want: record.Copied},
+		"open, but long idle":   {open: true, age: writerIdleTime, want: record.Copied},
+		"open, and pausing":     {open: true, age: time.Minute, want: record.Changed},
+		"another user's writer": {open: true, hidden: true, want: record.Changed, waited: 700 * time.Millisecond},
+		"another user's file":   {hidden: true, finished: true, want: record.Copied, waited: idleTime},
 		"no sign of any writer": {want: record.Copied},
 	} {
 		t.Run(name, func(t *testing.T) {
-			src, dst := &writtenFiles{Disk: memstore.NewDisk(), open: c.open}, memstore.New()
+			src, dst := &writtenFiles{Disk: memstore.NewDisk(), open: c.open, hidden: c.hidden}, memstore.New()
 			src.Set("dump", content(30, 1))
 			dst.Set("dump", content(500, 2))
 			listed := src.Listed("dump")
@@ -119,7 +122,7 @@ func TestFileThatGrowsInBursts(t *testing.T) {
 }
 
 func TestLongerFileThatIsRenamedIntoPlace(t *testing.T) {
-	src, dst := &writtenFiles{Disk: memstore.NewDisk(), open: true}, memstore.New()
+	src, dst := &writtenFiles{Disk: memstore.NewDisk(), hidden: true}, memstore.New()
 	write := func(size int) { src.Set("state", content(size, 1), func(o *store.Object) { o.Identity = int64(size) }) }
 	write(30)
 	dst.Set("state", content(500, 2))

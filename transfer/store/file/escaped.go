@@ -338,5 +338,8 @@ func (e escaped) SyncFile(ctx context.Context, key string) error {
 	return keyError(e.disk.SyncFile(ctx, e.PathOf(key)))
 }
 
+// MayHaveWriter implements store.WriterFinder.
+func (e escaped) MayHaveWriter(key string) bool { return e.disk.MayHaveWriter(e.PathOf(key)) }
+
 // HasWriter implements store.FileRemover.
 func (e escaped) HasWriter(key string) bool { return e.disk.HasWriter(e.PathOf(key)) }

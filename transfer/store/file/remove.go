@@ -116,9 +116,20 @@ func (d *disk) RemoveFile(ctx context.Context, was *store.Object, confirm func()
 
 // HasWriter implements store.FileRemover.
 func (d *disk) HasWriter(key string) bool {
+	open, _ := d.findWriter(key)
+	return open
+}
+
+// MayHaveWriter implements store.WriterFinder.
+func (d *disk) MayHaveWriter(key string) bool {
+	open, known := d.findWriter(key)
+	return open || !known || !d.isLocal()
+}
+
+func (d *disk) findWriter(key string) (open, known bool) {
 	dir, name, err := d.find("stat", key)
 	if err != nil {
-		return false
+		return false, false
 	}
 	defer dir.close()
 	return dir.hasWriter(name)
@@ -129,8 +140,10 @@ func (d *disk) HasWriter(key string) bool {
 func (d *disk) checkIdle(dir folder, name string, was *store.Object, byCtime bool) error {
 	const op = "delete"
 	// A writer that has closed the file by now shows in the times below.
-	if was.Kind == store.KindObject && dir.hasWriter(name) {
-		return newError(store.Changed, op, was.Key, "a program has the file open for writing")
+	if was.Kind == store.KindObject {
+		if open, _ := dir.hasWriter(name); open {
+			return newError(store.Changed, op, was.Key, "a program has the file open for writing")
+		}
 	}
 	info, err := dir.Lstat(name)
 	if err != nil {

@@ -2,6 +2,6 @@
 
 package file
 
-// hasWriter returns false, because only Linux reports whether a file is open for writing. Windows
+// hasWriter knows nothing, because only Linux reports whether a file is open for writing. Windows
 // refuses to rename most such files.
-func (folder) hasWriter(string) bool { return false }
+func (folder) hasWriter(string) (open, known bool) { return false, false }
