@@ -27,6 +27,7 @@ linters:
       exclude-functions:
         - (io.Closer).Close
         - (*os.File).Close
+        - (io/fs.File).Close
         - (net.Conn).Close
         - (net.Listener).Close
         - fmt.Fprint
