@@ -250,7 +250,7 @@ func TestClusterJobWithAWildcardThatMatchesLater(t *testing.T) {
 	in, out := filepath.Dir(writeFile(t, n.Dir, "in/other.txt", "text")), filepath.Join(n.Dir, "out")
 	n.Run(exitcode.Fatal, "ctl", "add", in+"/*.csv", out, "--id", "once")
 	n.Run(exitcode.OK, "ctl", "add", in+"/*.csv", out, "--id", "nightly", "--set", "schedule.every=24h")
-	n.Reaches("nightly", fsm.Waiting)
+	n.Reaches("nightly", fsm.Failed) // The pass has found no match, but the job keeps its schedule.
 	writeFile(t, in, "a.csv", "text")
 	n.Run(exitcode.OK, "ctl", "run", "nightly")
 	n.Eventually("the second pass has ended", func() bool {
