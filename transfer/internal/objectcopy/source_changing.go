@@ -96,6 +96,9 @@ var errRewritten = errors.New("it is being modified in place, not just appended 
 // prepareRound checks that a file which may be growing can be copied.
 func (s sourceReader) prepareRound(ctx context.Context) error {
 	if !s.changes.growing {
+		if !s.endangersCopy() {
+			return nil
+		}
 		if err := s.awaitIdle(ctx); err != nil {
 			return err
 		}

@@ -59,7 +59,7 @@ func (s sourceReader) mayBeUnfinished() bool {
 // checkOpenFile returns an error that wraps errUnfinished if the source is open for writing, and shorter than
 // the copy that it would replace.
 func (s sourceReader) checkOpenFile(ctx context.Context) error {
-	if s.Node.Now().Sub(s.src.ModTime) >= writerIdleTime || !s.endangersCopy() {
+	if s.Node.Now().Sub(s.src.ModTime) >= writerIdleTime {
 		return nil
 	}
 	source, file := s.Options.original(s.src)
@@ -83,7 +83,7 @@ func (s sourceReader) checkOpenFile(ctx context.Context) error {
 // if the file grows meanwhile.
 func (s sourceReader) awaitIdle(ctx context.Context) error {
 	left := idleTime - max(0, s.Node.Now().Sub(s.src.ModTime))
-	if left <= 0 || !s.endangersCopy() || !s.mayBeUnfinished() {
+	if left <= 0 || !s.mayBeUnfinished() {
 		return nil
 	}
 	s.changes.awaited = true

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,9 +21,12 @@ func TestSlowReaderSendsNoExpiredToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := strings.Fields("ka kb kc kd ke kf kg kh ki")
 		issued := map[string]time.Time{}
+		var mu sync.Mutex
 		listing := Listing{
 			PageSize: 2, TokenLife: time.Minute,
 			Fetch: func(_ context.Context, token, after string, keys int) (*Page, error) {
+				mu.Lock()
+				defer mu.Unlock()
 				if age := time.Since(issued[token]); token != "" && age > time.Minute {
 					t.Errorf("the token %q was sent after %v, want at most a minute", token, age)
 				}
