@@ -280,6 +280,7 @@ type goneNode struct {
 
 	Seen       time.Time `json:"seen,omitzero"`        // see lastAlive
 	Unobserved bool      `json:"unobserved,omitempty"` // see cluster.Member.Unobserved
+	TakenOut   bool      `json:"taken_out,omitempty"`  // see cluster.Member.TakenOut
 }
 
 func (c *Cluster) serveSelf(w http.ResponseWriter, r *http.Request) {
@@ -296,35 +297,27 @@ func (c *Cluster) goneNodes() map[string]goneNode {
 	gone := map[string]goneNode{}
 	for _, member := range c.raft.Members() {
 		if !member.Alive && member.Name != "" {
-			gone[member.ID] = goneNode{member.Name, member.Stopped, member.Peer, lastAlive(member), member.Unobserved}
+			gone[member.ID] = goneNode{member.Name, member.Stopped, member.Peer, lastAlive(member), member.Unobserved, member.TakenOut}
 		}
 	}
 	return gone
 }
 
-// completeGone fills in the names and addresses of dead or departed nodes from other nodes'
-// reports, and the latest time at which any node saw them.
+// completeGone adds to each dead or departed node what other nodes report about it. Gossip may deliver
+// a node's death before its last announcement, so one report of a clean stop is enough.
 func completeGone(machines []client.Machine, reports []map[string]goneNode) {
-	all := map[string]goneNode{}
-	for _, report := range reports {
-		for id, gone := range report {
-			if seen := all[id].Seen; seen.After(gone.Seen) {
-				gone.Seen = seen
-			}
-			all[id] = gone
-		}
-	}
 	for i := range machines {
 		n := &machines[i]
-		gone, known := all[n.ID]
-		if !known || n.State != client.Dead && n.State != client.Left {
+		if n.State != client.Dead && n.State != client.Left {
 			continue
 		}
-		if gone.Seen.After(n.LastSeen) {
-			n.LastSeen = gone.Seen
-		}
-		if n.Name == "" || n.Address == "" {
-			n.Name, n.Address, n.SaidBye = cmp.Or(n.Name, gone.Name), cmp.Or(n.Address, gone.Address), gone.Stopped
+		for _, report := range reports {
+			gone := report[n.ID]
+			n.Name, n.Address = cmp.Or(n.Name, gone.Name), cmp.Or(n.Address, gone.Address)
+			n.SaidBye, n.TakenOut = n.SaidBye || gone.Stopped, n.TakenOut || gone.TakenOut
+			if gone.Seen.After(n.LastSeen) {
+				n.LastSeen = gone.Seen
+			}
 		}
 	}
 }

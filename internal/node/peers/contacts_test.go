@@ -59,6 +59,28 @@ func TestDeadNodeWasLastSeenByAnyNode(t *testing.T) {
 	}
 }
 
+// Gossip may deliver a node's death before its last announcement, which is then dropped.
+func TestNodeWasTakenOutIfAnyNodeHeardIt(t *testing.T) {
+	heard := map[string]goneNode{"stopped": {Name: "n3", Stopped: true, TakenOut: true}, "crashed": {Name: "n2"}}
+	missed := map[string]goneNode{"stopped": {Name: "n3"}, "crashed": {Name: "n2"}}
+	for _, reports := range [][]map[string]goneNode{{heard, missed}, {missed, heard}} {
+		machines := []client.Machine{
+			{ID: "stopped", Name: "n3", Address: "n3:1", State: client.Dead},
+			{ID: "crashed", Name: "n2", Address: "n2:1", State: client.Dead},
+		}
+		completeGone(machines, reports)
+		if stopped, crashed := machines[0], machines[1]; !stopped.TakenOut || !stopped.SaidBye || crashed.TakenOut || crashed.SaidBye {
+			t.Errorf("completeGone(%v) = %+v, want only the stopped node to be taken out", reports, machines)
+		}
+	}
+
+	machines := []client.Machine{{ID: "stopped", State: client.Dead, SaidBye: true, TakenOut: true}}
+	completeGone(machines, []map[string]goneNode{missed})
+	if !machines[0].TakenOut || !machines[0].SaidBye {
+		t.Errorf("completeGone() = %+v, want it to keep what this node has heard", machines)
+	}
+}
+
 func TestWarningsOfALargeClusterAreLimited(t *testing.T) {
 	self := client.Machine{Activity: &client.MachineActivity{Warnings: make([]client.MachineWarning, 10)}}
 	for nodes, want := range map[int]int{3: 10, 100: 5, 1000: 1} {
