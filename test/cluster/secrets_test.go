@@ -51,10 +51,8 @@ func TestNoCredentialInClear(t *testing.T) {
 	for _, n := range c.nodes {
 		secret.absent(t, "what the system tells of "+n.name, processOf(t, n))
 	}
-	others[0].dump(t, syscall.SIGQUIT)
-	c.waitWhole(t)
-	others[1].dump(t, syscall.SIGABRT)
-	c.waitWhole(t)
+	c.dump(t, others[0], syscall.SIGQUIT)
+	c.dump(t, others[1], syscall.SIGABRT)
 	j.proxy.Replace(some)
 	eventually(t, "the job ends", func() bool {
 		d, ok := j.status(t, c.nodes[0])
@@ -102,19 +100,33 @@ func (c *cluster) plantSettings(t *testing.T, secret secrets) {
 	}
 }
 
-// dump has a node at work end with a dump of its goroutines, and starts it again.
-func (n *node) dump(t *testing.T, s syscall.Signal) {
+// dump makes a working node exit with a dump of its goroutines, and starts it again.
+//
+// Go's runtime prints the stacks without waiting for the other threads to stop (see freezetheworld), and
+// dies of SIGSEGV if a stack changes meanwhile. On a busy machine, that also happens to a program that only
+// starts recursive goroutines. The dump is then incomplete, so another one is requested.
+func (c *cluster) dump(t *testing.T, n *node, s syscall.Signal) {
 	t.Helper()
-	n.signal(t, s)
-	n.waitEnd(t)
-	// The service's unit takes exit code 2 for a mistake in the configuration, after which it does not start the node again.
-	if end, ok := n.proc.State().Sys().(syscall.WaitStatus); !ok || end.Signal() != syscall.SIGABRT {
-		t.Errorf("%s crashed with %v, want a signal", n.name, n.proc.State())
+	const maxAttempts = 3
+	for range maxAttempts {
+		n.signal(t, s)
+		n.waitEnd(t)
+		end, said := n.proc.State(), n.said(t)
+		n.start(t)
+		c.waitWhole(t)
+		switch end.Sys().(syscall.WaitStatus).Signal() {
+		case syscall.SIGSEGV:
+			continue
+		case syscall.SIGABRT:
+			if !strings.Contains(said, "goroutine ") || !strings.Contains(said, "scheduler.") {
+				t.Errorf("%s printed no dump after %v", n.name, s)
+			}
+		default: // The service's unit takes exit code 2 for a configuration error, and would not restart the node.
+			t.Errorf("%s crashed with %v, want SIGABRT", n.name, end)
+		}
+		return
 	}
-	if said := n.said(t); !strings.Contains(said, "goroutine ") || !strings.Contains(said, "scheduler.") {
-		t.Errorf("%s printed no dump after %v", n.name, s)
-	}
-	n.start(t)
+	t.Errorf("%s died of SIGSEGV in %d dumps after %v, want a whole dump", n.name, maxAttempts, s)
 }
 
 // processOf is what whoever is on the machine sees of a node: its command line and environment. Where the system tells nobody,
