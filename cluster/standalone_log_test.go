@@ -56,6 +56,27 @@ func TestStandaloneStartIsStoredWithTheFirstCommand(t *testing.T) {
 	}
 }
 
+// A command is acknowledged once StoreLogs returns, however few entries precede it.
+func TestFirstCommandIsNeverKeptInMemory(t *testing.T) {
+	for before := range uint64(maxStartupEntries + 1) {
+		disk := raft.NewInmemStore()
+		log := &startupLog{logStore: disk}
+		for index := uint64(1); index <= before; index++ {
+			if err := log.StoreLog(&raft.Log{Index: index, Type: raft.LogBarrier}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := log.StoreLog(&raft.Log{Index: before + 1, Type: raft.LogCommand}); err != nil {
+			t.Fatal(err)
+		}
+		for index := uint64(1); index <= before+1; index++ {
+			if err := disk.GetLog(index, new(raft.Log)); err != nil {
+				t.Errorf("with a command at index %d, the stored GetLog(%d) = %v, want the entry", before+1, index, err)
+			}
+		}
+	}
+}
+
 func TestKilledBeforeTheFirstCommand(t *testing.T) {
 	dir := t.TempDir()
 	var want []string

@@ -174,4 +174,14 @@ var bugs = []bug{
 	{"unanswered-write-forgotten", journalRestarts, "transfer/protect_journal.go",
 		"e.notes.Keep()",
 		"if !BUG { e.notes.Keep() }"},
+
+	{"redirect-judged-by-its-target", redirects, "transfer/store/urllist/request.go",
+		"if g, err = checkRedirect(ctx, first, next); err != nil {",
+		"origin := first; if BUG { origin = next }; if g, err = checkRedirect(ctx, origin, next); err != nil {"},
+	{"throttling-taken-for-denial", exposures, "transfer/store/wire/exposure.go",
+		"case status == http.StatusTooManyRequests,",
+		"case !BUG && status == http.StatusTooManyRequests,"},
+	{"first-command-not-stored", startupLogs, "cluster/standalone_log.go",
+		"if l.stored || hasCommand ||",
+		"if l.stored || !BUG && hasCommand ||"},
 }

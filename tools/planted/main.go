@@ -66,6 +66,9 @@ var (
 	// So are these.
 	copyTables  = hunter{"transfer/internal/objectcopy", ".", "TEST_SEED=%d", moveTables.finding, 1}
 	switchWaves = hunter{"fsm", "TestSwitchedAt", "TEST_SEED=%d", moveTables.finding, 1}
+	redirects   = hunter{"transfer/store/urllist", "TestRedirect", "TEST_SEED=%d", moveTables.finding, 1}
+	exposures   = hunter{"transfer/store/wire", "TestIsPublic", "TEST_SEED=%d", moveTables.finding, 1}
+	startupLogs = hunter{"cluster", "TestFirstCommand", "TEST_SEED=%d", moveTables.finding, 1}
 	// noHunter marks an additional patch for a bug that needs more than one.
 	noHunter hunter
 )

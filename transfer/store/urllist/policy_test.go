@@ -1,8 +1,11 @@
 package urllist
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -95,6 +98,41 @@ func TestWhereRequestsMayGo(t *testing.T) {
 	for _, text := range []string{"169.254.169.254", "100.100.100.200", "fd00:ec2::254", "64:ff9b::a9fe:a9fe"} {
 		if err := (&guard{}).check(netip.MustParseAddr(text)); err == nil {
 			t.Errorf("a list may name %s", text)
+		}
+	}
+}
+
+// TestRedirectIsJudgedByTheListedURL plays all hosts with one server, to which every connection goes.
+func TestRedirectIsJudgedByTheListedURL(t *testing.T) {
+	const public, otherPublic, private = "http://192.0.2.1/", "http://198.51.100.1/", "http://10.1.2.3/"
+	via := func(host, next string) string { return host + "?to=" + url.QueryEscape(next) }
+	var served atomic.Bool
+	server := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if to := r.URL.Query().Get("to"); to != "" {
+			http.Redirect(w, r, to, http.StatusFound)
+			return
+		}
+		served.Store(true)
+	})
+	for _, c := range []struct {
+		listed   string
+		followed bool
+	}{
+		{via(public, private), false},
+		{via(public, via(otherPublic, private)), false},
+		{via(public, otherPublic), true},
+		{via(private, via(public, private)), true},
+	} {
+		s := openWith(t, nil, store.Credentials{})
+		s.transport.Proxy = func(*http.Request) (*url.URL, error) { return nil, nil }
+		s.transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
+		}
+		served.Store(false)
+		_, err := s.Stat(t.Context(), c.listed)
+		refused := errors.As(err, new(addressError))
+		if served.Load() != c.followed || refused == c.followed {
+			t.Errorf("Stat(%s) = %v, and reached the last host: %v; want %v", c.listed, err, served.Load(), c.followed)
 		}
 	}
 }
