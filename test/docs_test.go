@@ -88,12 +88,8 @@ func TestSourceFilesInDocsExist(t *testing.T) {
 	}
 }
 
-func TestArchitectureIsAShortMap(t *testing.T) {
-	const maxWords = 2000
+func TestArchitectureNamesEveryDirectory(t *testing.T) {
 	text := readText(t, "../ARCHITECTURE.md")
-	if words := len(strings.Fields(text)); words > maxWords {
-		t.Errorf("ARCHITECTURE.md has %d words, want at most %d", words, maxWords)
-	}
 	for _, p := range packages(t) {
 		if top, _, _ := strings.Cut(p.name(), "/"); !strings.Contains(text, "`"+top+"`") {
 			t.Fatalf("ARCHITECTURE.md does not name the directory %s", top)

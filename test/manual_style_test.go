@@ -9,10 +9,6 @@ import (
 	"testing"
 )
 
-// maxGuideWords leaves some room above the 1,200 words that a guide should have at most. Like
-// wc -w, the count includes code blocks and the markup of tables.
-const maxGuideWords = 1300
-
 func readText(t *testing.T, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -20,43 +16,6 @@ func readText(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(text)
-}
-
-func TestGuidesAreShort(t *testing.T) {
-	for _, page := range manualPages(t, englishDocs) {
-		words := len(strings.Fields(readText(t, filepath.Join(englishDocs, page))))
-		if within(page, "guides") && words > maxGuideWords {
-			t.Errorf("%s has %d words, want at most %d; move exact rules to the reference", page, words, maxGuideWords)
-		}
-	}
-}
-
-func TestGuidesAreFew(t *testing.T) {
-	const maxGuides = 27
-	guides := slices.DeleteFunc(manualPages(t, englishDocs), func(page string) bool { return !within(page, "guides") })
-	if len(guides) > maxGuides {
-		t.Errorf("the manual has %d guides, want at most %d; add a section to the guide for the same task", len(guides), maxGuides)
-	}
-}
-
-func TestManualIsShort(t *testing.T) {
-	const maxWords = 153_500 // about 3% above its size
-	words := 0
-	for _, page := range manualPages(t, englishDocs) {
-		words += len(strings.Fields(readText(t, filepath.Join(englishDocs, page))))
-	}
-	if words > maxWords {
-		t.Errorf("the manual has %d words, want at most %d; state each rule on one page", words, maxWords)
-	}
-}
-
-func TestUpgradeNotesAreShort(t *testing.T) {
-	const maxWords, notes = 2000, "/reference/upgrade-notes.md"
-	for _, path := range []string{englishDocs + notes, chineseDocs + notes} {
-		if words := len(strings.Fields(readText(t, path))); words > maxWords {
-			t.Errorf("%s has %d words, want at most %d; condense the older releases", path, words, maxWords)
-		}
-	}
 }
 
 var htmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)

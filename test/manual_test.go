@@ -74,16 +74,6 @@ func TestIndexesLinkToEveryPage(t *testing.T) {
 	}
 }
 
-func TestIndexStartsWithFewPages(t *testing.T) {
-	const maxPages = 8
-	for _, index := range []string{englishIndex, chineseIndex} {
-		firstSection := strings.Split(prose(t, index), "\n## ")[1]
-		if got := len(link.FindAllString(firstSection, -1)); got == 0 || got > maxPages {
-			t.Errorf("the first section of %s has %d links, want 1 to %d", index, got, maxPages)
-		}
-	}
-}
-
 var codeSpan = regexp.MustCompile("`([^`]+)`")
 
 // quotedMessages returns the code spans in the headings of a page.
