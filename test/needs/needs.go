@@ -16,7 +16,7 @@ import (
 // other projects' programs, or that need root, call it to keep their callers out of make test.
 func IntegrationTag(t testing.TB) {
 	t.Helper()
-	if !integration {
+	if !hasTag("integration") {
 		t.Fatal("this test needs more than Go; move it to a file with //go:build integration")
 	}
 }

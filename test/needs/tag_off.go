@@ -1,5 +1,0 @@
-//go:build !integration
-
-package needs
-
-const integration = false
