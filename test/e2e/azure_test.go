@@ -18,6 +18,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/streaming"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
+	"github.com/bucketbrigade/brigade/test/azure"
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -41,8 +42,8 @@ type azureContainer struct {
 func newAzureContainer(t *testing.T) *azureContainer {
 	t.Helper()
 	s := shared.azurite.Azurite(t)
-	c := &azureContainer{server: s, name: s.NewContainer(t)}
-	c.client = s.Client(t).ServiceClient().NewContainerClient(c.name)
+	c := &azureContainer{server: s, name: azure.NewContainer(t, s)}
+	c.client = azure.Client(t, s).ServiceClient().NewContainerClient(c.name)
 	target, err := url.Parse(s.URL)
 	if err != nil {
 		t.Fatal(err)

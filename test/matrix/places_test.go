@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/azure"
 	fakebos "github.com/bucketbrigade/brigade/test/fakes/bos"
 	fakecos "github.com/bucketbrigade/brigade/test/fakes/cos"
 	"github.com/bucketbrigade/brigade/test/fakes/gcs"
@@ -117,7 +118,7 @@ func startAzurite(t *testing.T) spot {
 	server := servers.StartAzurite(t)
 	return spot{
 		dropsParts: true, // https://learn.microsoft.com/en-us/rest/api/storageservices/put-block-list
-		bucket:     server.NewContainer(t), options: url.Values{"endpoint": {server.URL}, "account": {server.Account}, "api_version": {"2025-11-05"}, "list_order": {"none"}},
+		bucket:     azure.NewContainer(t, server), options: url.Values{"endpoint": {server.URL}, "account": {server.Account}, "api_version": {"2025-11-05"}, "list_order": {"none"}},
 		account: store.Credentials{AccessKey: server.Account, SecretKey: server.Key},
 	}
 }

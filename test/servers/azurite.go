@@ -1,5 +1,3 @@
-//go:build integration
-
 package servers
 
 import (
@@ -13,8 +11,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob"
 
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/ports"
@@ -126,30 +122,6 @@ func (a *Azurite) waitServing() error {
 		case <-tick.C:
 		}
 	}
-}
-
-// Client returns an Azure SDK client for the first account.
-func (a *Azurite) Client(t testing.TB) *azblob.Client {
-	t.Helper()
-	creds, err := azblob.NewSharedKeyCredential(a.Account, a.Key)
-	if err != nil {
-		t.Fatalf("azurite credentials: %v", err)
-	}
-	client, err := azblob.NewClientWithSharedKeyCredential(a.URL+"/"+a.Account, creds, nil)
-	if err != nil {
-		t.Fatalf("azurite client: %v", err)
-	}
-	return client
-}
-
-// NewContainer creates an empty container and returns its name.
-func (a *Azurite) NewContainer(t testing.TB) string {
-	t.Helper()
-	name := "test-" + strings.ToLower(rand.Text()[:12])
-	if _, err := a.Client(t).CreateContainer(t.Context(), name, nil); err != nil {
-		t.Fatalf("create container %s: %v", name, err)
-	}
-	return name
 }
 
 // SharedAzurite is a server shared by all tests in a binary. It starts on first use, and TestMain

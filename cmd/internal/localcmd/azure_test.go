@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/test/azure"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
@@ -58,7 +59,7 @@ func newTierlessAccount(t *testing.T, azurite *servers.Azurite) *tierlessAccount
 	for _, side := range []string{"SRC", "DST"} {
 		a.Env["BRIGADE_"+side+"_ACCESS_KEY"], a.Env["BRIGADE_"+side+"_SECRET_KEY"] = azurite.Account, azurite.Key
 	}
-	a.format = "azblob://" + azurite.NewContainer(t) + "/%s/?account=" + azurite.Account + "&endpoint=" + proxy.URL
+	a.format = "azblob://" + azure.NewContainer(t, azurite) + "/%s/?account=" + azurite.Account + "&endpoint=" + proxy.URL
 	return a
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/azure"
 	fakebos "github.com/bucketbrigade/brigade/test/fakes/bos"
 	fakecos "github.com/bucketbrigade/brigade/test/fakes/cos"
 	"github.com/bucketbrigade/brigade/test/fakes/fakehttp"
@@ -87,7 +88,7 @@ var starters = map[string]starter{
 	},
 	"azblob": func(t *testing.T) (store.Config, []string) {
 		server := servers.StartAzurite(t)
-		container := server.NewContainer(t)
+		container := azure.NewContainer(t, server)
 		return configFor("azblob", server.URL, container, server.Account, server.Key, "account", server.Account), []string{container}
 	},
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/azure"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/storetest"
@@ -23,7 +24,7 @@ type place struct {
 func newPlace(t testing.TB) place {
 	t.Helper()
 	a := server.Azurite(t)
-	return place{azurite: a, container: a.NewContainer(t)}
+	return place{azurite: a, container: azure.NewContainer(t, a)}
 }
 
 // config opens a folder of the container; options are pairs of names and values.

@@ -18,13 +18,14 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/bucketbrigade/brigade/test/azure"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // vendor is the container as the vendor's own client sees it.
 func (p place) vendor(t testing.TB) *container.Client {
 	t.Helper()
-	return p.azurite.Client(t).ServiceClient().NewContainerClient(p.container)
+	return azure.Client(t, p.azurite).ServiceClient().NewContainerClient(p.container)
 }
 
 func put(t testing.TB, s *Store, key, content string, opts store.PutOptions) store.Object {

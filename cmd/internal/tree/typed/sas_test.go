@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/test/azure"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -23,7 +24,7 @@ func TestSASURLIsALocation(t *testing.T) {
 	w.App.Stores["azblob"] = job.Providers()["azblob"] // The node shares this map.
 	w.must(os.Mkdir("up", 0o700))
 	w.must(os.WriteFile("up/a b.txt", []byte("text"), 0o600))
-	container := azurite.Client(t).ServiceClient().NewContainerClient(azurite.NewContainer(t))
+	container := azure.Client(t, azurite).ServiceClient().NewContainerClient(azure.NewContainer(t, azurite))
 	expiry := time.Now().Add(time.Hour)
 	whole, err := container.GetSASURL(sas.ContainerPermissions{Read: true, Write: true, List: true}, expiry, nil)
 	w.must(err)
