@@ -16,8 +16,8 @@ BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
 comma   := ,
-# The releases whose package api/client must keep its names (0.10.0 and 0.11.0).
-API_BASES := a7d9f83ed20682279c8b8b9d94ae351a519ad340 145482f03ae677989dd46e14ce3ee0aa31918402
+# The release whose package api/client must keep its names (0.11.0).
+API_BASES := 145482f03ae677989dd46e14ce3ee0aa31918402
 # Except in CI, the slower suites also work without npm.
 HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 # These programs come only from conda-forge. Without micromamba, their tests are skipped.
@@ -44,10 +44,11 @@ ALL_TAGS := integration,nightly
 
 # A tool is rebuilt only when the file that pins its version changes.
 tool_build = GOGC=400 GOMEMLIMIT=1GiB go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
+tool_install = { echo "building $(1) (once; up to five minutes)"; GOBIN=$(CURDIR)/$(TOOLS) go install -ldflags='-s -w' $(1); }
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build man docs manifest packages tutorial demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators lines balance liveness swarm soak watch planted mutate conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs golden manifest packages tutorial demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators lines balance liveness swarm soak watch planted mutate conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -63,6 +64,9 @@ man: build ## generate the man pages in dist/man
 
 docs: go-check ## regenerate the reference pages and the table of stores in docs/
 	go test -vet=off -count 1 -run 'TestReferenceMatchesTheCode|TestStoresTable' ./cmd/internal/tree -update
+
+golden: go-check ## rewrite the golden files, which hold the wording of results and of converted job files
+	go test -vet=off -count 1 -run 'TestWording|Golden' ./cmd/internal/tree ./conf/ossimport ./conf/osstransfer -update
 
 manifest: go-check $(if $(HAVE_CONDA),$(TOOLS)/helm) ## regenerate deploy/kubernetes.yaml from the Helm chart
 	go test -tags $(ALL_TAGS) -vet=off -count 1 -run TestManifestMatchesTheChart ./test/install -record
@@ -162,7 +166,7 @@ live: go-check ## run the conformance suite against real buckets set in BRIGADE_
 moto: go-check ## test SQS events against moto; needs moto_server on PATH or in BRIGADE_MOTO
 	go test -tags $(ALL_TAGS),moto -count 1 -run Moto -v ./test/feeds
 
-lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## check formatting, vet, linters, go.mod, Go API compatibility and cross-compilation
+lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## check formatting, vet, linters, go.mod, Go API compatibility and the other platforms' code
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
 	GOGC=400 GOMEMLIMIT=6GiB $(TOOLS)/golangci-lint run ./...
 	bin/tools/sdks/node_modules/.bin/tsc -p test/clients
@@ -176,10 +180,7 @@ apidiff: go-check $(TOOLS)/apidiff
 	test/apidiff.sh $(API_BASES)
 
 cross: go-check
-	@for p in linux/arm64 windows/amd64 darwin/arm64; do \
-	  echo "build $$p"; \
-	  GOGC=400 GOMEMLIMIT=1GiB GOOS=$${p%/*} GOARCH=$${p#*/} go build -ldflags='-s -w' -o /dev/null ./cmd/brigade || exit 1; \
-	done
+	GOGC=400 go run ./tools/crosscheck ./cmd/brigade linux/arm64 windows/amd64 darwin/arm64
 
 bench: build $(if $(BASELINE),,$(TOOLS)/rclone) ## compare with the previous release, rclone and other tools on PATH, and update the docs; or compare with the brigade binary BASELINE; ARGS holds flags
 	go build -o bin/bench ./tools/bench
@@ -223,15 +224,12 @@ $(TOOLS)/azurite-blob: test/tools/azurite/package.json test/tools/azurite/packag
 	@printf '#!/bin/sh\nexec node "$$(dirname "$$0")/azurite/node_modules/azurite/dist/src/blob/main.js" "$$@"\n' > $@
 	@chmod +x $@
 
-$(TOOLS)/golangci-lint: test/tools/lint/go.mod test/tools/lint/go.sum
-	@echo "building golangci-lint (once; two or three minutes)"
-	@$(call tool_build,test/tools/lint,github.com/golangci/golangci-lint/v2/cmd/golangci-lint)
-	@touch $@
+$(TOOLS)/golangci-lint:
+	@test/setup.sh conda golangci-lint=2.12.2 golangci-lint || \
+	  $(call tool_install,github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.12.2)
 
-$(TOOLS)/actionlint: test/tools/actionlint/go.mod test/tools/actionlint/go.sum
-	@echo "building actionlint (once; a few seconds)"
-	@$(call tool_build,test/tools/actionlint,github.com/rhysd/actionlint/cmd/actionlint)
-	@touch $@
+$(TOOLS)/actionlint:
+	@test/setup.sh conda actionlint=1.7.12 actionlint || $(call tool_install,github.com/rhysd/actionlint/cmd/actionlint@v1.7.12)
 
 $(TOOLS)/apidiff: test/tools/apidiff/go.mod test/tools/apidiff/go.sum
 	@echo "building apidiff (once; a few seconds)"

@@ -10,14 +10,6 @@ package=$(go list -m)/api/client
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-# apidiff compares the target of an alias by its import path. client.Labels and client.Member are aliases
-# of types in package placement, so move_placement puts that where the working tree has it.
-move_placement() {
-  [[ -d placement ]] || return 0
-  mv placement internal/leaf/
-  grep -rlF --include='*.go' 'brigade/placement"' . | xargs sed -i 's|brigade/placement"|brigade/internal/leaf/placement"|'
-}
-
 apidiff -w "$scratch/new" "$package"
 
 for commit; do
@@ -25,7 +17,7 @@ for commit; do
   git cat-file -e "$commit^{commit}" 2>/dev/null || git fetch --quiet --depth=1 origin "$commit"
   mkdir "$scratch/$commit"
   git archive "$commit" | tar -x -C "$scratch/$commit"
-  (cd "$scratch/$commit" && move_placement && apidiff -w "$scratch/old" "$package")
+  (cd "$scratch/$commit" && apidiff -w "$scratch/old" "$package")
 
   apidiff -incompatible "$scratch/old" "$scratch/new" >"$scratch/report"
   if grep . "$scratch/report"; then

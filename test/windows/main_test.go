@@ -58,7 +58,6 @@ var install = sync.OnceValue(func() (err error) {
 		shared.program, err = binary.Find(shared.dir)
 		return err
 	}
-	// These are the flags of make cross, so that Go compiles each package once for both.
 	shared.program = filepath.Join(shared.dir, "brigade.exe")
 	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", shared.program, "../../cmd/brigade")
 	build.Env = append(os.Environ(), "GOOS=windows", "GOARCH=amd64", "CGO_ENABLED=0")
