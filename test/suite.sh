@@ -65,7 +65,7 @@ build_program() {
 # build_releases builds the earlier releases before the tests need them. Otherwise several packages would
 # compile each one at once, and leave the tests so little CPU time that they time out.
 build_releases() {
-  GOGC=400 GOMEMLIMIT=1GiB go run ./test/binary/releases
+  GOGC=400 GOMEMLIMIT=1GiB go run ./test/binary/releases "$@"
 }
 
 # run passes its arguments to go test, along with the arrays build_flags and chosen. Compiling first keeps
@@ -117,14 +117,14 @@ case $suite in
     build_flags=(-tags integration)
     chosen=("${slowest[@]}" "${tagged[@]}")
     build_program
-    build_releases
+    build_releases -all
     run_in_parallel -run "$(tests_in "${files[@]}")"
     ;;
   nightly)
     build_flags=(-tags 'integration,nightly')
     chosen=(./test/gate ./test/applications "${slowest[@]}" ./...) # Their nightly tests take the longest of all.
     build_program
-    build_releases
+    build_releases -all
     run_in_parallel -timeout=2h
     ;;
   race)

@@ -41,7 +41,7 @@ func Released(commit string) (string, error) {
 		return "", fmt.Errorf("create directory: %w", err)
 	}
 	built := filepath.Join(tree, "built")
-	if _, err := output(tree, "go", "build", "-trimpath", "-buildvcs=false", "-o", built, "./cmd/brigade"); err != nil {
+	if _, err := output(tree, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", built, "./cmd/brigade"); err != nil {
 		return "", err
 	}
 	return path, keep(built, path)

@@ -31,14 +31,6 @@ import (
 // gives a reason why they differ.
 func TestReleasedCommandLines(t *testing.T) {
 	busy.Parallel(t)
-	programs := map[string]string{}
-	for _, release := range binary.Releases {
-		path, err := binary.Released(release.Commit)
-		if err != nil {
-			t.Fatal(err)
-		}
-		programs[release.Version] = path
-	}
 	s3 := servers.StartVersityGW(t)
 	for _, c := range commandLines {
 		t.Run(c.name, func(t *testing.T) {
@@ -55,7 +47,11 @@ func TestReleasedCommandLines(t *testing.T) {
 			}
 			for _, release := range c.releases(t) {
 				version := release.Version
-				diff := gocmp.Diff(c.run(t, programs[version], s3), got)
+				program, err := binary.Released(release.Commit)
+				if err != nil {
+					t.Fatal(err)
+				}
+				diff := gocmp.Diff(c.run(t, program, s3), got)
 				switch reason := c.differs[version]; {
 				case diff != "" && reason == "":
 					t.Errorf("%q has another result than in %s (-released +current):\n%s", c.steps, version, diff)
@@ -95,6 +91,12 @@ func (c *commandLine) releases(t *testing.T) []binary.Release {
 	if first < 0 {
 		t.Fatalf("no release has the version %s", c.since)
 	}
+	return runnableSince(first)
+}
+
+// runnableSince returns the releases from index first on whose programs this suite runs. Only the nightly
+// suite runs more than the latest, because each takes minutes to build.
+func runnableSince(first int) []binary.Release {
 	if !needs.Nightly {
 		first = len(binary.Releases) - 1
 	}

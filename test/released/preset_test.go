@@ -25,13 +25,11 @@ const firstPresetFormat = 4
 // presetObjects is the number of objects in each source of forEachPreset.
 const presetObjects = 40
 
-// forEachPreset runs test with the program of each release that has a preset. ends holds the source and
-// destination of a migration between buckets, and of one between directories.
+// forEachPreset runs test with the program of each runnable release that has a preset. ends holds the
+// source and destination of a migration between buckets, and of one between directories.
 func forEachPreset(t *testing.T, test func(o *opened, ends [][]string)) {
-	for _, release := range binary.Releases {
-		if release.Format < firstPresetFormat {
-			continue
-		}
+	first := slices.IndexFunc(binary.Releases, func(r binary.Release) bool { return r.Format == firstPresetFormat })
+	for _, release := range runnableSince(first) {
 		t.Run(release.Version, func(t *testing.T) {
 			busy.Parallel(t)
 			o := openEmpty(t)
