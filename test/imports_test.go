@@ -213,6 +213,7 @@ func mayImport() []importRule {
 		{"notify", nil},
 		{"internal/throughput", nil},
 		{"internal/schedule", []string{"fsm"}},
+		{"conf/conftest", []string{"conf", "test/golden"}},
 		{"conf", []string{"conf", "fsm", "internal/schedule", "transfer/filter"}}, // one folder for each foreign format
 		// No package here imports the leader.
 		{"scheduler/follow", []string{
@@ -288,7 +289,7 @@ func TestOnlyCmdAndTestImportConfAndTest(t *testing.T) {
 			if within(imported, "conf") && !withinAny(p.name(), "cmd", "internal", "conf", "test", "tools") {
 				t.Errorf("%s imports %s: only cmd reads configuration", p.name(), imported)
 			}
-			if within(imported, "test") && !withinAny(p.name(), "test", "tools", "cmd/internal/tree/treetest") {
+			if within(imported, "test") && !withinAny(p.name(), "test", "tools", "cmd/internal/tree/treetest", "conf/conftest") {
 				t.Errorf("%s imports %s: what ships does not need test code", p.name(), imported)
 			}
 		}

@@ -2,7 +2,6 @@
 package conftest
 
 import (
-	"flag"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -13,12 +12,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/test/golden"
 )
 
 // Reader parses another tool's job file.
 type Reader func(name string, data []byte) (*conf.Foreign, error)
-
-var update = flag.Bool("update", false, "regenerate the golden files")
 
 // Golden converts each testdata/*.cfg file and compares the result with the matching .yaml file. It
 // fails if there are fewer than minFiles input files.
@@ -29,16 +27,7 @@ func Golden(t *testing.T, minFiles int, read Reader) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			text := check(t, f)
-			golden := strings.TrimSuffix(file, ".cfg") + ".yaml"
-			if *update {
-				if err := os.WriteFile(golden, []byte(text), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if diff := cmp.Diff(string(readFile(t, golden)), text); diff != "" {
-				t.Errorf("golden file differs (-want +got); if the change is intended, rerun with -update:\n%s", diff)
-			}
+			golden.Check(t, strings.TrimSuffix(file, ".cfg")+".yaml", check(t, f))
 		})
 	}
 }

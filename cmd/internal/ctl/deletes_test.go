@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
@@ -35,8 +36,9 @@ func TestCtlDelete(t *testing.T) {
 	})
 	n.Run(exitcode.OK, "ctl", "add", "--yes", n.JobFile("photos", "delete: {mode: apply}"))
 	n.Reaches("photos", fsm.Failed)
+	n.CheckReason(n.Status("photos"), reasoncode.DeleteLimit)
 	out, _ := n.Run(exitcode.OK, "ctl", "status", "photos")
-	output.Contains(t, "status", out, "nothing was deleted: 1 of ", "exceeds the delete.max_share limit of 1%")
+	output.Contains(t, "status", out, "delete.max_share")
 	out, _ = n.Run(exitcode.OK, "ctl", "why", "photos", "d/stranger")
 	output.Contains(t, "why", out, "to be deleted", "\nsize  ")
 	if _, err := os.Lstat(stranger); err != nil {

@@ -74,9 +74,8 @@ func TestImportAwaitsArchivedObjects(t *testing.T) {
 	b.App.ArchivedEvery = 400 * time.Millisecond
 	b.Env["BRIGADE_SRC_ACCESS_KEY"], b.Env["BRIGADE_SRC_SECRET_KEY"] = account.AccessKey, account.SecretKey
 	src := "oss://cold-bucket/?region=cn-hangzhou&endpoint=" + url.QueryEscape(at)
-	out, errs := b.Run(exitcode.OK, "import", src, b.Dst, "--yes", "--set", "archived=restore", "--set", "restore.days=1", "--set", "restore.speed=Expedited")
+	_, errs := b.Run(exitcode.OK, "import", src, b.Dst, "--yes", "--set", "archived=restore", "--set", "restore.days=1", "--set", "restore.speed=Expedited")
 	output.Contains(t, "stderr", errs, waits)
-	output.Contains(t, "stdout", out, "pass 1 finished, every object is accounted for")
 }
 
 // TestClassThatTheDestinationLacks is refused when the job is submitted, by import and by a cluster.

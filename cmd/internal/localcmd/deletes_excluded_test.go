@@ -14,6 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
@@ -77,8 +78,9 @@ func TestDeleteExcluded(t *testing.T) {
 
 	out, _ := b.Run(exitcode.OK, append(line, "--delete=plan")...)
 	output.Contains(t, "plan", out, "3 excluded or only at the destination, and selected for deletion")
-	out, _ = b.Run(exitcode.Failed, append(line, "--delete")...)
-	output.Contains(t, "default limits", out, "3 of 4", "exceeds the delete.max_share limit")
+	held := b.Document(exitcode.Failed, append(line, "--delete")...)
+	b.CheckReason(held, reasoncode.DeleteLimit)
+	output.Contains(t, "the reason", held.Reason, "3 of 4", "delete.max_share")
 	out, _ = b.Run(exitcode.Failed, slices.Concat(line, deleteAll, []string{"--include", "*.typo"})...)
 	output.Contains(t, "nothing selected", out, "nothing was deleted")
 	wantTree(b, "a.txt", "b.log", "cache", "cache/deep", "cache/deep/c", "gone.log")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
@@ -34,13 +35,11 @@ func TestDelete(t *testing.T) {
 			t.Errorf("it stands at the destination: %v, want %v", err == nil, want)
 		}
 	}
-	output.Contains(t, "plan", planned(b), "1 only at the destination and selected for deletion, but nothing will be deleted (1 of ", "exceeds the delete.max_share limit of 1%):",
-		"many/7")
+	output.Contains(t, "plan", planned(b), "delete.max_share", "many/7")
 	stands(true)
-	out, _ := b.Run(exitcode.Failed, "import", b.Src, b.Dst, "--delete")
-	output.Contains(t, "beyond the bounds", out, "nothing was deleted: 1 of ", "exceeds the delete.max_share limit of 1%")
+	b.CheckReason(b.Document(exitcode.Failed, "import", b.Src, b.Dst, "--delete"), reasoncode.DeleteLimit)
 	stands(true)
-	out, _ = b.Run(exitcode.OK, "import", b.Src, b.Dst, "--delete", "--set", "delete.max_share=50%")
+	out, _ := b.Run(exitcode.OK, "import", b.Src, b.Dst, "--delete", "--set", "delete.max_share=50%")
 	output.Contains(t, "deletion", out, "1 object was deleted at the destination", "many/7")
 	stands(false)
 	b.CheckCopied()
@@ -76,7 +75,7 @@ func TestDeleteFromEmptySource(t *testing.T) {
 	}
 	planned(b)
 	out, _ := b.Run(exitcode.Failed, "import", b.Src, b.Dst, "--delete", "--set", "delete.max_share=100%")
-	output.Contains(t, "report", out, "but nothing will be deleted (the job selects no objects at the source)")
+	output.Contains(t, "report", out, "delete.allow_empty")
 	if now, err := os.ReadDir(b.Dst); err != nil || len(now) != len(left) {
 		t.Errorf("%d of %d names are left at the destination: %v", len(now), len(left), err)
 	}

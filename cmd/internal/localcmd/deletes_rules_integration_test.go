@@ -73,7 +73,7 @@ func TestSwapsObeyTheSafetyRules(t *testing.T) {
 		flags  []string
 		reason string
 	}{
-		{[]string{"--delete"}, "exceeds the delete.max_share limit"},
+		{[]string{"--delete"}, "delete.max_share"},
 		{[]string{"--delete=plan", "--set", "delete.max_share=100%"}, "selected for deletion"},
 		{append([]string{"--exclude", "x/su?"}, deleteAll...), "in a directory excluded by x/su?"},
 	} {

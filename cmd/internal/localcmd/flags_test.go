@@ -67,7 +67,7 @@ func TestQuiet(t *testing.T) {
 	}
 	b.CheckCopied()
 	_, errs := b.Run(exitcode.Fatal, "import", filepath.Join(b.Dir, "none"), b.Dst, "--quiet")
-	output.Contains(t, "refusal", errs, "source directory does not exist")
+	output.Contains(t, "refusal", errs, filepath.Join(b.Dir, "none"))
 	b.Write("d/1", "something else")
 	out, _ := b.Run(exitcode.Differs, "import", b.Src, b.Dst, "--quiet", "--type", "verify")
 	output.Contains(t, "report", out, "differ")

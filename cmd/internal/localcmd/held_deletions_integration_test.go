@@ -68,7 +68,7 @@ func TestAdvisedLimitKeepsWorking(t *testing.T) {
 	}
 	removeFromSource(b, "6", "7")
 	line := oneLine(b, exitcode.Failed, append(sync, "--max-delete", "unlimited")...)
-	output.Contains(t, "an empty source", line, "no objects at the source", "delete.allow_empty")
+	output.Contains(t, "an empty source", line, "delete.allow_empty")
 	wantTree(b, "6", "7")
 	b.Run(exitcode.OK, append(sync, "--max-delete", "unlimited", "--set", "delete.allow_empty=true")...)
 	wantTree(b)

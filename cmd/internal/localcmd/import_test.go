@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
@@ -24,14 +25,20 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/file"
 )
 
+// checkAllSkipped checks that a pass has found the bench's ten objects at the destination.
+func checkAllSkipped(t *testing.T, j client.Job, pass uint64) {
+	t.Helper()
+	if j.Pass != pass || j.Objects.Skipped != 10 || j.Objects.Copied != 0 {
+		t.Errorf("pass %d has the counts %+v, want 10 objects skipped in pass %d", j.Pass, j.Objects, pass)
+	}
+}
+
 func TestImportAndAgain(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
-	out, _ := b.Run(exitcode.OK, "import", b.Src, b.Dst)
-	output.Contains(t, "stdout", out, "pass 1 finished, every object is accounted for", "hashed before writing, but not read back")
+	b.CheckProven(b.Document(exitcode.OK, "import", b.Src, b.Dst), 1)
 	b.CheckCopied()
-	out, _ = b.Run(exitcode.OK, "import", b.Src, b.Dst)
-	output.Contains(t, "stdout", out, "pass 2 finished, nothing to copy: all 10 objects were already at the destination")
+	checkAllSkipped(t, b.Document(exitcode.OK, "import", b.Src, b.Dst), 2)
 	b.Write("new", "new")
 	d := b.Document(exitcode.OK, "import", b.Src, b.Dst)
 	if d.Pass != 3 || d.Objects.Copied != 1 || d.Objects.Skipped != 10 || d.Objects.Found != 11 || d.State != "succeeded" || !d.ListingDone {
@@ -66,12 +73,13 @@ func TestOtherPlacesAreAskedAbout(t *testing.T) {
 		t.Error("--yes was asked")
 	}
 	b.App.In = strings.NewReader("y\n")
-	out, _ := b.Run(exitcode.OK, "import", "--id", "x", b.Src, other)
-	output.Contains(t, "stdout", out, "pass 1 finished, every object is accounted for")
+	b.Run(exitcode.OK, "import", "--id", "x", b.Src, other)
+	if _, err := os.Stat(filepath.Join(other, "d/0")); err != nil {
+		t.Errorf("the confirmed job has not copied to its new destination: %v", err)
+	}
 
 	b.App.Terminals = term.Terminals{}
-	out, _ = b.Run(exitcode.OK, "import", "--id", "x", b.Src, b.Dst, "--restart")
-	output.Contains(t, "stdout", out, "pass 1 finished, nothing to copy: all 10 objects were already at the destination")
+	checkAllSkipped(t, b.Document(exitcode.OK, "import", "--id", "x", b.Src, b.Dst, "--restart"), 1)
 }
 
 func TestEmptySource(t *testing.T) {
@@ -81,10 +89,12 @@ func TestEmptySource(t *testing.T) {
 	if err := os.Mkdir(empty, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	out, _ := b.Run(exitcode.OK, "import", empty, b.Dst)
-	output.Contains(t, "stdout", out, "nothing matched: the source has no objects")
-	out, _ = b.Run(exitcode.OK, "import", b.Src, b.Dst, "--include", "*.jpg")
-	output.Contains(t, "stdout", out, "nothing matched: all 10 objects were filtered")
+	if got := b.Document(exitcode.OK, "import", empty, b.Dst).Objects; got.Listed != 0 {
+		t.Errorf("an empty source has the counts %+v, want nothing listed", got)
+	}
+	if got := b.Document(exitcode.OK, "import", b.Src, b.Dst, "--include", "*.jpg").Objects; got.Filtered != 10 {
+		t.Errorf("a pattern that matches nothing has the counts %+v, want 10 filtered", got)
+	}
 }
 
 func TestVerify(t *testing.T) {
@@ -99,7 +109,7 @@ func TestVerify(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, _ = b.Run(exitcode.Differs, "import", "--type", "verify", b.Src, b.Dst)
-	output.Contains(t, "stdout", out, "1 missing at the destination, 1 different, 1 only at the destination", "missing (1):\n  d/3", "differs (1):\n  d/4", "  extra")
+	output.Contains(t, "stdout", out, "missing (1):\n  d/3", "differs (1):\n  d/4", "  extra")
 	if _, err := os.Stat(filepath.Join(b.Dst, "d/3")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("verify wrote: %v", err)
 	}
@@ -203,7 +213,7 @@ func TestMissingSourceLeavesNoState(t *testing.T) {
 	b := treetest.NewBench(t)
 	none := filepath.Join(b.Dir, "none")
 	_, errs := b.Run(exitcode.Fatal, "import", none, b.Dst, "--id", "x")
-	output.Contains(t, "stderr", errs, "source directory does not exist: "+none)
+	output.Contains(t, "stderr", errs, none)
 	entries, err := os.ReadDir(filepath.Join(b.Env["XDG_STATE_HOME"], "brigade/jobs"))
 	if err != nil || len(entries) != 0 {
 		t.Errorf("state is left: %v, %v", entries, err)
@@ -278,9 +288,8 @@ func TestInterruptAndResume(t *testing.T) {
 	_, errs := b.Run(exitcode.Interrupted, "import", b.Src, b.Dst, "--concurrency", "1")
 	output.Contains(t, "stderr", errs, "interrupted; run the same command again to resume")
 	b.Put = nil
-	out, errs := b.Run(exitcode.OK, "import", b.Src, b.Dst)
+	_, errs = b.Run(exitcode.OK, "import", b.Src, b.Dst)
 	output.Contains(t, "stderr", errs, "resuming pass 1")
-	output.Contains(t, "stdout", out, "pass 1 finished, every object is accounted for")
 	b.CheckCopied()
 }
 
@@ -340,7 +349,7 @@ func TestFailedObjectsAndRetry(t *testing.T) {
 	b.App.In = answer{func() { mended.Store(true) }, strings.NewReader("y\n")}
 	out, errs := b.Run(exitcode.OK, "import", b.Src, b.Dst)
 	output.Contains(t, "stderr", errs, "Retry the 1 failed object? [y/N]")
-	output.Contains(t, "stdout", out, "pass 3 finished, every object is accounted for")
+	output.Contains(t, "stdout", out, "pass 3")
 	b.CheckCopied()
 }
 

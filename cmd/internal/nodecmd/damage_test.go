@@ -96,8 +96,8 @@ func TestDamagedState(t *testing.T) {
 				t.Errorf("more than one line: %s", errs)
 			}
 			outer.Put = nil
-			out, _ := b.Run(exitcode.OK, "import", b.Src, b.Dst, "--id", "x", "--restart")
-			output.Contains(t, "stdout", out, "pass 1 finished, every object is accounted for")
+			out, _ := b.Run(exitcode.OK, "import", b.Src, b.Dst, "--id", "x", "--restart", "--json")
+			b.CheckProven(b.Decode(out), 1)
 			if err := os.RemoveAll(b.Dst); err != nil {
 				t.Fatal(err)
 			}

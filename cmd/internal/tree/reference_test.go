@@ -1,7 +1,6 @@
 package tree_test
 
 import (
-	"flag"
 	"maps"
 	"os"
 	"path/filepath"
@@ -10,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-)
 
-var update = flag.Bool("update", false, "rewrite the generated parts of the manual")
+	"github.com/bucketbrigade/brigade/test/golden"
+)
 
 const (
 	docsDir     = "../../../docs"
@@ -70,7 +69,7 @@ func checkPage(t *testing.T, path, want string) {
 		t.Fatalf("%s lacks the markers %q and %q", path, beginMarker, endMarker)
 	}
 	want = "\n" + want
-	if *update {
+	if golden.Updating() {
 		if err := os.WriteFile(path, []byte(before+beginMarker+want+endMarker+after), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/test/golden"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -209,7 +210,7 @@ func compareTable(t *testing.T, path, table string) {
 	if has == table {
 		return
 	}
-	if !*update {
+	if !golden.Updating() {
 		t.Errorf("%s is out of date; run make docs", path)
 		return
 	}

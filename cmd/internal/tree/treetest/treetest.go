@@ -21,6 +21,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
@@ -125,14 +126,36 @@ func (b *Bench) Run(code int, args ...string) (stdout, stderr string) {
 func (b *Bench) Document(code int, args ...string) client.Job {
 	b.T.Helper()
 	out, errs := b.Run(code, append(args, "--json")...)
-	var d client.Job
-	if err := json.Unmarshal([]byte(out), &d); err != nil {
-		b.T.Fatalf("stdout is not a single JSON document: %v\n%s", err, out)
-	}
 	if code == exitcode.OK && errs != "" {
 		b.T.Errorf("stderr is not empty: %s", errs)
 	}
-	return d
+	return b.Decode(out)
+}
+
+// CheckReason checks that the reason for a job's state has a code.
+func (b *Bench) CheckReason(j client.Job, code reasoncode.Code) {
+	b.T.Helper()
+	if !reasoncode.Split(j.ReasonCodes).Has(code) {
+		b.T.Errorf("the reason %q has the codes %q, want %s", j.Reason, j.ReasonCodes, code)
+	}
+}
+
+// CheckProven checks that a job has succeeded in the given pass, and has proven its result.
+func (b *Bench) CheckProven(j client.Job, pass uint64) {
+	b.T.Helper()
+	if j.Pass != pass || j.Verdict == nil || !j.Verdict.Proven {
+		b.T.Errorf("the job is %s in pass %d with the verdict %+v, want it proven in pass %d", j.State, j.Pass, j.Verdict, pass)
+	}
+}
+
+// Decode returns the job status that a command with --json has printed.
+func (b *Bench) Decode(stdout string) client.Job {
+	b.T.Helper()
+	var j client.Job
+	if err := json.Unmarshal([]byte(stdout), &j); err != nil {
+		b.T.Fatalf("stdout is not a single JSON document: %v\n%s", err, stdout)
+	}
+	return j
 }
 
 // CheckCopied checks that the first ten objects are at the destination.
