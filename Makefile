@@ -23,7 +23,8 @@ HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 # These programs come only from conda-forge. Without micromamba, their tests are skipped.
 HAVE_CONDA = $(shell command -v micromamba)
 RELEASE_TOOLS := $(TOOLS)/syft $(TOOLS)/cosign
-INTEGRATION_TOOLS = $(addprefix $(TOOLS)/,gotestsum versitygw fake-gcs-server minio) \
+CORE_TOOLS := $(addprefix $(TOOLS)/,gotestsum versitygw minio)
+INTEGRATION_TOOLS = $(CORE_TOOLS) $(TOOLS)/fake-gcs-server \
   $(if $(HAVE_CONDA),$(addprefix $(TOOLS)/,garage helm mc minio-2023 rclone-serve)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
 NIGHTLY_TOOLS = $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS) $(addprefix $(TOOLS)/,minio-2024 weed kubectl kube-apiserver etcd))
 
@@ -48,7 +49,7 @@ tool_install = { echo "building $(1) (once; up to five minutes)"; GOBIN=$(CURDIR
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build man docs golden manifest packages tutorial demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators lines balance liveness swarm soak watch planted mutate conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs golden manifest packages tutorial demo test test-core test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators lines balance liveness swarm soak watch planted mutate conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -97,7 +98,10 @@ quick: go-check ## like make test, but reuse the results of the packages that ha
 	@go run ./test/binary/build $(TEST_BIN)
 	@$(TEST_ENV) $(MAIN_SUITE) $(SLOWEST) $(TESTED)
 
-test-integration: go-check $(INTEGRATION_TOOLS) ## run the tests with real servers, namespaces and the browser
+test-core: go-check $(CORE_TOOLS) ## run the integration tests that CI runs, which test/core.txt lists
+	@$(TEST_ENV) test/suite.sh core
+
+test-integration: go-check $(INTEGRATION_TOOLS) ## run all integration tests, with real servers, namespaces and the browser
 	@$(TEST_ENV) test/suite.sh integration
 
 test-race: go-check $(TOOLS)/gotestsum ## run the unit tests of the concurrent packages with the race detector
@@ -171,7 +175,7 @@ lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## 
 	GOGC=400 GOMEMLIMIT=6GiB $(TOOLS)/golangci-lint run ./...
 	bin/tools/sdks/node_modules/.bin/tsc -p test/clients
 	$(TOOLS)/actionlint
-	shellcheck deploy/haproxy/haproxy-switch* deploy/oldtools/*.sh test/nas/*.sh
+	shellcheck .ci/run deploy/haproxy/haproxy-switch* deploy/oldtools/*.sh test/*.sh test/nas/*.sh
 	pyflakes3 deploy/oldtools/ts.py
 	mypy --strict --cache-dir /dev/null deploy/oldtools/ts.py
 	go mod tidy -diff

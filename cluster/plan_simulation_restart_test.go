@@ -71,7 +71,7 @@ func (s *simulation) followAdvice() (outdated bool) {
 	return outdated
 }
 
-func TestSimulatedSignalsLetAnyMajorityLead(t *testing.T) {
+func TestHeavySimulatedSignalsLetAnyMajorityLead(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(simSeeds) {
 		s := newSimulation(t, seed, 3+2*int(seed%2))
@@ -93,7 +93,7 @@ func TestSimulatedSignalsLetAnyMajorityLead(t *testing.T) {
 	}
 }
 
-func TestSimulatedAdviceBringsBackALeader(t *testing.T) {
+func TestHeavySimulatedAdviceBringsBackALeader(t *testing.T) {
 	t.Parallel()
 	outdated := 0
 	for seed := range uint64(2 * simSeeds) {
@@ -125,7 +125,7 @@ func TestSimulatedAdviceBringsBackALeader(t *testing.T) {
 	}
 }
 
-func TestSimulatedReturnsRestoreTheVotersAtOnce(t *testing.T) {
+func TestHeavySimulatedReturnsRestoreTheVotersAtOnce(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(simSeeds) {
 		s := newSimulation(t, seed, 3+2*int(seed%2))

@@ -309,7 +309,7 @@ func (s *simulation) regrow() {
 	}
 }
 
-func TestSimulatedStopsLeaveALeader(t *testing.T) {
+func TestHeavySimulatedStopsLeaveALeader(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(simSeeds) {
 		s := newSimulation(t, seed, 2+int(seed%6))
@@ -328,8 +328,8 @@ func TestSimulatedStopsLeaveALeader(t *testing.T) {
 	}
 }
 
-// TestSimulatedCrashesLoseNothing kills nodes at any moment of the stops, including those that are stopping.
-func TestSimulatedCrashesLoseNothing(t *testing.T) {
+// TestHeavySimulatedCrashesLoseNothing kills nodes at any moment of the stops, including those that are stopping.
+func TestHeavySimulatedCrashesLoseNothing(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(simSeeds) {
 		s := newSimulation(t, seed, 3+int(seed%5))
@@ -347,7 +347,7 @@ func TestSimulatedCrashesLoseNothing(t *testing.T) {
 	}
 }
 
-func TestSimulatedStopsBesideACrashLeaveALeader(t *testing.T) {
+func TestHeavySimulatedStopsBesideACrashLeaveALeader(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(simSeeds) {
 		s := newSimulation(t, seed, 5)
@@ -371,7 +371,7 @@ func TestSimulatedStopsBesideACrashLeaveALeader(t *testing.T) {
 	}
 }
 
-func TestSimulatedStopOfAllMovesNoVotes(t *testing.T) {
+func TestHeavySimulatedStopOfAllMovesNoVotes(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(simSeeds) {
 		s := newSimulation(t, seed, 3+2*int(seed%2))

@@ -5,9 +5,9 @@
 #   setup.sh npm DIR   installs the JavaScript packages pinned in test/tools/DIR into bin/tools/DIR
 #   setup.sh conda PACKAGE PROGRAM [NAME]
 #                      copies a program from conda-forge to bin/tools; fails without micromamba
-#   setup.sh install   installs every Debian package that the tests can use (run it as root)
-#   setup.sh install integration
-#                      leaves out the applications that only the nightly suite runs
+#   setup.sh install [build | core | all]
+#                      installs the Debian packages for make test, those for CI, or by default every one
+#                      that the tests can use (run it as root)
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -50,32 +50,47 @@ programs() {
   cat <<'END'
 git                     git                     builds of the released versions
 make                    make
+END
+  [[ $suite != build ]] || return 0
+  cat <<'END'
 gcc                     gcc                     the race detector
-curl                    curl                    the examples in docs/reference/api.md
-jq                      jq                      the examples in docs/reference/api.md
-node                    nodejs                  Azurite and the vendors' SDKs
-npm                     npm                     Azurite and the vendors' SDKs
-nginx                   nginx-light             URL lists
-wget                    wget                    the requests for a URL list
-aria2c                  aria2                   the requests for its input files
-rclone                  rclone                  the command lines in docs/guides/from-rclone.md
-aws                     awscli                  the meaning of its patterns
+node                    nodejs                  TypeScript, Azurite and the vendors' SDKs
+npm                     npm                     TypeScript, Azurite and the vendors' SDKs
 rsync                   rsync                   checking a copy of hard links, xattrs and ACLs
 setfacl                 acl                     ACLs
 setfattr                attr                    extended attributes
-exim4                   exim4-daemon-light      email
-prometheus              prometheus              metrics and alert rules
-prometheus-alertmanager prometheus-alertmanager alerts
 chromium                chromium                the web UI
-sshd                    openssh-server          brigade deploy
 ip                      iproute2                network namespaces
 nft                     nftables                network faults
 strace                  strace                  system call faults and counts
 mkfs.ext4               e2fsprogs               power loss
 mkfs.xfs                xfsprogs                power loss
 losetup                 mount                   disk images
-lowntfs-3g              ntfs-3g                 a destination that ignores case
 systemd-analyze         systemd                 the service unit
+bindfs                  bindfs                  FUSE mounts that nodes share or do not share
+linux.uml               user-mode-linux         the guest with real NFS and SMB mounts
+modprobe                kmod                    that guest's modules
+rpc.nfsd                nfs-kernel-server       that guest's NFS server
+smbd                    samba                   that guest's SMB server
+mount.cifs              cifs-utils              that guest's SMB mounts
+shellcheck              shellcheck              the shell scripts
+mypy                    mypy                    the types of ts.py
+pyflakes3               pyflakes3               the linter of ts.py
+END
+  [[ $suite != core ]] || return 0
+  cat <<'END'
+curl                    curl                    the examples in docs/reference/api.md
+jq                      jq                      the examples in docs/reference/api.md
+nginx                   nginx-light             URL lists
+wget                    wget                    the requests for a URL list
+aria2c                  aria2                   the requests for its input files
+rclone                  rclone                  the command lines in docs/guides/from-rclone.md
+aws                     awscli                  the meaning of its patterns
+exim4                   exim4-daemon-light      email
+prometheus              prometheus              metrics and alert rules
+prometheus-alertmanager prometheus-alertmanager alerts
+sshd                    openssh-server          brigade deploy
+lowntfs-3g              ntfs-3g                 a destination that ignores case
 mandoc                  mandoc                  the manual pages
 ceph-mon                ceph-mon                Ceph
 ceph-osd                ceph-osd                Ceph
@@ -86,21 +101,10 @@ swift-container-server  swift-container         Swift
 swift-object-server     swift-object            Swift
 memcached               memcached               Swift
 wine                    wine                    the Windows build
-bindfs                  bindfs                  FUSE mounts that nodes share or do not share
-linux.uml               user-mode-linux         the guest with real NFS and SMB mounts
-modprobe                kmod                    that guest's modules
-rpc.nfsd                nfs-kernel-server       that guest's NFS server
-smbd                    samba                   that guest's SMB server
-mount.cifs              cifs-utils              that guest's SMB mounts
 haproxy                 haproxy                 the gate in deploy/haproxy
 socat                   socat                   the gate in deploy/haproxy
-shellcheck              shellcheck              the scripts in deploy
-mypy                    mypy                    the types of ts.py
-pyflakes3               pyflakes3               the linter of ts.py
 restic                  restic                  an application that is migrated
 s3fs                    s3fs                    an application that is migrated
-END
-  [[ $suite == integration ]] || cat <<'END'
 s3cmd                   s3cmd                   an application that is migrated
 docker-registry         docker-registry         an application that is migrated
 skopeo                  skopeo                  the registry's client
@@ -113,16 +117,19 @@ missing_packages() {
   while read -r program package _; do
     PATH=$PATH:/usr/sbin:/sbin command -v "$program" >/dev/null || echo "$package"
   done < <(programs)
+  [[ -e /etc/ssl/certs/ca-certificates.crt ]] || echo ca-certificates
+  [[ $suite != build ]] || return 0
   compgen -G '/usr/lib/*/samba/vfs/acl_xattr.so' >/dev/null || echo samba-vfs-modules
   [[ -e /usr/include/stdlib.h ]] || echo libc6-dev
-  [[ -e /etc/ssl/certs/ca-certificates.crt ]] || echo ca-certificates
   /usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || python3 -c 'import aiosmtpd' 2>/dev/null || echo python3-aiosmtpd
+  [[ $suite != core ]] || return 0
   # PostgreSQL, which pgBackRest backs up, is not on PATH.
-  [[ $suite == integration ]] || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || echo postgresql
+  compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || echo postgresql
 }
 
 install_packages() {
   local suite=$1 packages package policy=/usr/sbin/policy-rc.d
+  [[ $suite =~ ^(build|core|all)$ ]] || die "unknown set of packages $suite: expected build, core or all"
   mapfile -t packages < <(missing_packages)
   ((${#packages[@]})) || return 0
   command -v apt-get >/dev/null || die "this is not a Debian system: install the equivalents of ${packages[*]}"
@@ -158,6 +165,6 @@ case ${1:-} in
   go) check_go ;;
   npm) install_npm "$2" ;;
   conda) install_conda "${@:2}" ;;
-  install) install_packages "${2:-nightly}" ;;
-  *) die "usage: setup.sh go | npm DIR | conda PACKAGE PROGRAM [NAME] | install [integration]" ;;
+  install) install_packages "${2:-all}" ;;
+  *) die "usage: setup.sh go | npm DIR | conda PACKAGE PROGRAM [NAME] | install [build | core | all]" ;;
 esac

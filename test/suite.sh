@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Runs the slower suites for make, which provides the servers and gotestsum. The build tags select the
-# tests; this script only adds a scratch directory, the program, and the packages for the race detector.
+# Runs the slower suites for make, which provides the servers and gotestsum. It selects the tests, and
+# adds a scratch directory and the programs that they run.
 #
-#   suite.sh integration   the tests with the tag integration
+#   suite.sh core          the tests with the tag integration that core.txt lists
+#   suite.sh integration   all tests with the tag integration
 #   suite.sh nightly       the same, those with the tag nightly, and those without a tag
 #   suite.sh race          the unit tests of the concurrent packages, with the race detector
 #   suite.sh race-all      the tests of all packages that do not run the program, with the race detector
@@ -12,11 +13,12 @@ cd "$(dirname "$0")/.."
 
 suite=${1:-}
 results=bin/results/$suite.json
-concurrent=(./cluster/... ./scheduler/... ./transfer/... ./internal/change/... ./api/... ./internal/node/... ./internal/replica)
+# These packages share the most between goroutines. race-all has the others too.
+concurrent=(./transfer ./scheduler ./api ./cluster/... ./scheduler/{worker,follow} ./internal/node{,/peers,/rates,/records}
+  ./internal/change/files ./transfer/{breaker,limit,listing,md5lanes,request,workpool} ./transfer/internal/{objectcopy,move}
+  ./transfer/store/{file,groupsync,http1,s3,urllist,wire})
 # These start no goroutines, or count allocations.
 sequential='cmd/internal/tree/allocs|conf|conf/.*|fsm|notify|transfer/listformat'
-# These are slow with the race detector and share little between goroutines, so only race-all has them.
-rarely_racing='api/page|internal/node/(metrics|notices)|scheduler/manifest|transfer/(history|keylist|record)'
 # These take the longest, mostly by waiting. They start first, so that the others fill their idle time.
 slowest=(./test/cluster ./test/e2e ./test/nas ./test/chaos ./test/stories ./cluster ./cmd/internal/ctl ./cmd/internal/localcmd
   ./cmd/internal/nodecmd ./test/released ./test/histories)
@@ -45,6 +47,7 @@ alternatives() { sort -u | paste -sd '|'; }
 
 # test_files prints the test files that a list of build tags selects.
 test_files() {
+  # shellcheck disable=SC2016 # $dir belongs to the template.
   go list -find -tags "$1" -f '{{$dir := .Dir}}
     {{- range .TestGoFiles}}{{printf "%s/%s\n" $dir .}}{{end}}
     {{- range .XTestGoFiles}}{{printf "%s/%s\n" $dir .}}{{end}}' ./... | sort
@@ -54,6 +57,9 @@ test_files() {
 tests_in() {
   echo "^($(grep -ohE '^func (Test|Fuzz|Example)\w*' "$@" | cut -d ' ' -f 2 | alternatives))\$"
 }
+
+# tagged_files prints the test files that need the tag integration. make test runs the others.
+tagged_files() { comm -13 <(test_files '') <(test_files integration); }
 
 # build_program links the program once, for all packages that run it.
 build_program() {
@@ -111,8 +117,17 @@ export BRIGADE_SCRATCH
 
 build_flags=()
 case $suite in
-  integration) # make test runs the untagged tests.
-    mapfile -t files < <(comm -13 <(test_files '') <(test_files integration))
+  core)
+    mapfile -t files < <(tagged_files)
+    mapfile -t chosen < <(test/core.sh packages)
+    build_flags=(-tags integration)
+    build_program
+    build_releases
+    run_in_parallel -run "$(tests_in "${files[@]}")" -exec "'$PWD/test/core.sh' run"
+    test/core.sh check "$results"
+    ;;
+  integration)
+    mapfile -t files < <(tagged_files)
     mapfile -t tagged < <(dirname "${files[@]}" | sort -u)
     build_flags=(-tags integration)
     chosen=("${slowest[@]}" "${tagged[@]}")
@@ -128,7 +143,7 @@ case $suite in
     run_in_parallel -timeout=2h
     ;;
   race)
-    mapfile -t chosen < <(packages "$sequential|$rarely_racing" "${concurrent[@]}")
+    chosen=("${concurrent[@]}")
     run_with_race
     ;;
   race-all)
@@ -145,7 +160,7 @@ case $suite in
     BRIGADE_FIGURES=1 run -p 1 -parallel 1 -run "$(tests_in "${files[@]}")" -skip '^TestFigure'
     ;;
   *)
-    echo "usage: suite.sh integration | nightly | race | race-all | figures" >&2
+    echo "usage: suite.sh core | integration | nightly | race | race-all | figures" >&2
     exit 2
     ;;
 esac

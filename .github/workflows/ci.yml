@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [test, lint, test-integration, test-race]
+        stage: [test, lint, test-core, test-race]
     # .ci/run expects Debian and root. The tests create network namespaces, mounts and loop devices.
     container:
       image: golang:1.26-bookworm

@@ -9,7 +9,7 @@ inputs:
 runs:
   using: composite
   steps:
-    # Some servers, and the tools for Kubernetes and for signing, come from conda-forge.
+    # The linters, some servers, and the tools for Kubernetes and for signing, come from conda-forge.
     - uses: mamba-org/setup-micromamba@v2
       with:
         micromamba-binary-path: /usr/local/bin/micromamba
@@ -21,7 +21,7 @@ runs:
         path: |
           /var/cache/brigade-ci/build
           /var/cache/brigade-ci/mod
-          /root/.cache/golangci-lint
+          /var/cache/brigade-ci/lint
           /var/cache/brigade-ci/released
         key: go-${{ inputs.stage }}-${{ github.sha }}
         restore-keys: go-${{ inputs.stage }}-
@@ -33,4 +33,3 @@ runs:
       shell: bash
       env:
         STAGE: ${{ inputs.stage }}
-        GOLANGCI_LINT_CACHE: /root/.cache/golangci-lint

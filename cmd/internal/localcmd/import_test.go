@@ -79,7 +79,8 @@ func TestOtherPlacesAreAskedAbout(t *testing.T) {
 	}
 
 	b.App.Terminals = term.Terminals{}
-	checkAllSkipped(t, b.Document(exitcode.OK, "import", "--id", "x", b.Src, b.Dst, "--restart"), 1)
+	out, _ := b.Run(exitcode.OK, "import", "--id", "x", b.Src, b.Dst, "--restart", "--json")
+	checkAllSkipped(t, b.Decode(out), 1)
 }
 
 func TestEmptySource(t *testing.T) {
@@ -92,7 +93,8 @@ func TestEmptySource(t *testing.T) {
 	if got := b.Document(exitcode.OK, "import", empty, b.Dst).Objects; got.Listed != 0 {
 		t.Errorf("an empty source has the counts %+v, want nothing listed", got)
 	}
-	if got := b.Document(exitcode.OK, "import", b.Src, b.Dst, "--include", "*.jpg").Objects; got.Filtered != 10 {
+	out, _ := b.Run(exitcode.OK, "import", b.Src, b.Dst, "--include", "*.jpg", "--json")
+	if got := b.Decode(out).Objects; got.Filtered != 10 {
 		t.Errorf("a pattern that matches nothing has the counts %+v, want 10 filtered", got)
 	}
 }
