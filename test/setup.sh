@@ -66,6 +66,7 @@ strace                  strace                  system call faults and counts
 mkfs.ext4               e2fsprogs               power loss
 mkfs.xfs                xfsprogs                power loss
 losetup                 mount                   disk images
+lowntfs-3g              ntfs-3g                 a destination that ignores case
 systemd-analyze         systemd                 the service unit
 bindfs                  bindfs                  FUSE mounts that nodes share or do not share
 linux.uml               user-mode-linux         the guest with real NFS and SMB mounts
@@ -90,7 +91,6 @@ exim4                   exim4-daemon-light      email
 prometheus              prometheus              metrics and alert rules
 prometheus-alertmanager prometheus-alertmanager alerts
 sshd                    openssh-server          brigade deploy
-lowntfs-3g              ntfs-3g                 a destination that ignores case
 mandoc                  mandoc                  the manual pages
 ceph-mon                ceph-mon                Ceph
 ceph-osd                ceph-osd                Ceph
