@@ -123,7 +123,7 @@ case $suite in
     build_flags=(-tags integration)
     build_program
     build_releases
-    run_in_parallel -run "$(tests_in "${files[@]}")" -exec "'$PWD/test/core.sh' run"
+    run_in_parallel -p $(($(nproc) + 3)) -run "$(tests_in "${files[@]}")" -exec "'$PWD/test/core.sh' run"
     test/core.sh check "$results"
     ;;
   integration)
