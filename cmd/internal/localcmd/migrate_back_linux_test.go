@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
@@ -92,7 +93,7 @@ func (r *reversal) finish(code int, id, from, to string, assignments ...string) 
 		r.Run(exitcode.OK, append([]string{"ctl", "add", from, to, "--id", id, "--set=preset=migrate"}, flags...)...)
 		r.jobs[id] = true
 	case len(assignments) > 0:
-		r.Run(exitcode.OK, append([]string{"ctl", "edit", id}, flags...)...)
+		r.editBetweenPasses(id, flags)
 	}
 	if r.gate != "" {
 		ending = append(ending, "--yes")
@@ -101,6 +102,20 @@ func (r *reversal) finish(code int, id, from, to string, assignments ...string) 
 	}
 	out, log := r.Run(code, append([]string{"ctl", "cutover", id, "--timeout", treetest.Patience.String()}, ending...)...)
 	return log + out
+}
+
+// editBetweenPasses edits a job of the node. A watching job may start a pass at any moment, and then
+// refuses the edit.
+func (r *reversal) editBetweenPasses(id string, flags []string) {
+	r.t.Helper()
+	r.node.Eventually("the job accepts an edit", func() bool {
+		r.Stderr.Reset()
+		code := tree.Run(r.t.Context(), r.App, append([]string{"ctl", "edit", id}, flags...))
+		if code != exitcode.OK && !strings.Contains(r.Stderr.String(), "ctl pause") {
+			r.t.Fatalf("ctl edit %s %q exited with %d, want 0:\n%s", id, flags, code, r.Stderr.String())
+		}
+		return code == exitcode.OK
+	})
 }
 
 // firstPass copies everything without finishing the migration.
