@@ -139,6 +139,7 @@ func (r *reversal) removeOnBothServers() (refusal string) {
 	r.put(r.old, "sparse", "kept") // Most of its keys need no work, so they are cut into a list.
 	r.put(r.old, "sparse", "at-old")
 	r.write(r.old, "plain", "deleted", 1)
+	r.put(r.old, "plain", "key") // Going back keeps an extra object that is newer than all the matching ones.
 	for _, name := range []string{"stays", "left-old", "left-new"} {
 		r.addUser(r.old, name)
 	}
