@@ -38,11 +38,12 @@ install_conda() {
   command -v micromamba >/dev/null || return 1
   echo "installing $1 from conda-forge (once)"
   mkdir -p bin/tools
-  rm -rf bin/tools/conda
+  local prefix=$PWD/bin/tools/conda-${3:-$2}
+  rm -rf "$prefix"
   # Only the program is kept, so it must not need any other package.
-  micromamba create --yes --quiet --no-deps --prefix "$PWD/bin/tools/conda" --override-channels --channel conda-forge "$1" >/dev/null
-  cp "bin/tools/conda/bin/$2" "bin/tools/${3:-$2}"
-  rm -rf bin/tools/conda
+  micromamba create --yes --quiet --no-deps --prefix "$prefix" --override-channels --channel conda-forge "$1" >/dev/null
+  cp "$prefix/bin/$2" "bin/tools/${3:-$2}"
+  rm -rf "$prefix"
 }
 
 # Each line has a program, the Debian package that provides it, and what the tests use it for.

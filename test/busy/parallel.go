@@ -3,11 +3,11 @@ package busy
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -122,17 +122,21 @@ func (g *gate) leave(name string) {
 	}
 }
 
-// idleTime returns the idle time of all cores since boot. It returns zero on systems other than Linux.
+// idleTime returns the time of all cores since boot that a test could have used: idle time, and that of
+// processes with a low priority. It returns zero on systems other than Linux.
 func idleTime() time.Duration {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return 0
 	}
-	line, _, _ := strings.Cut(string(text), "\n")
-	fields := strings.Fields(line) // cpu, user, nice, system, idle, ...
-	if len(fields) < 5 {
+	return parseIdleTime(string(text))
+}
+
+// parseIdleTime reads the first line of /proc/stat. An invalid line counts as no idle time.
+func parseIdleTime(stat string) time.Duration {
+	var user, nice, system, idle int64
+	if _, err := fmt.Sscanf(stat, "cpu %d %d %d %d", &user, &nice, &system, &idle); err != nil {
 		return 0
 	}
-	ticks, _ := strconv.ParseInt(fields[4], 10, 64) // An invalid number counts as no idle time.
-	return time.Duration(ticks) * clockTick
+	return time.Duration(nice+idle) * clockTick
 }

@@ -55,3 +55,14 @@ func TestSubtestTakesItsParentsPlace(t *testing.T) {
 		wantRunning(t, g, "after both ended", 0)
 	})
 }
+
+func TestLowPriorityCountsAsIdle(t *testing.T) {
+	for stat, want := range map[string]time.Duration{
+		"cpu  1000 200 30 4 50 0 0\ncpu0 500 100 15 2 25 0 0\n": 204 * clockTick,
+		"cpu  1000 200\n": 0,
+	} {
+		if got := parseIdleTime(stat); got != want {
+			t.Errorf("parseIdleTime(%q) = %v, want %v", stat, got, want)
+		}
+	}
+}
