@@ -54,7 +54,7 @@ make                    make
 END
   [[ $suite != build ]] || return 0
   cat <<'END'
-gcc                     gcc                     the race detector
+gcc                     gcc                     the race detector, and a library for the NAS tests' guest
 node                    nodejs                  TypeScript, Azurite and the vendors' SDKs
 npm                     npm                     TypeScript, Azurite and the vendors' SDKs
 rsync                   rsync                   checking a copy of hard links, xattrs and ACLs

@@ -49,7 +49,7 @@ func runInGuest(t *testing.T, test func(*testing.T)) {
 	guest := exec.CommandContext(ctx, kernel, "mem=1024M", "uml_dir="+job, "ubda="+job+"/old", "ubdb="+job+"/new",
 		"root=/dev/root", "rootfstype=hostfs", "rootflags=/", "ro", "init="+job+"/init", "JOB="+job,
 		"con=null", "con0=null,fd:1", "quiet", "cryptomgr.notests")
-	guest.Env = []string{"HOME=" + job}
+	guest.Env = []string{"HOME=" + job, "LD_PRELOAD=" + job + "/xstate.so"}
 	guest.SysProcAttr = &syscall.SysProcAttr{Setsid: true}                                   // The kernel signals its process group when it ends.
 	guest.Cancel = func() error { return syscall.Kill(-guest.Process.Pid, syscall.SIGKILL) } // Its helpers hold the pipe too.
 	console, err := guest.CombinedOutput()
@@ -74,6 +74,7 @@ func prepareJob(t *testing.T) string {
 	run(t, "cp", program, job+"/brigade")
 	run(t, "cp", self, job+"/test")
 	run(t, "cp", "-r", "../../deploy", job)
+	run(t, needs.Tool(t, "gcc", "gcc"), "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", "-o", job+"/xstate.so", "testdata/xstate.c")
 	for _, disk := range []string{"old", "new"} {
 		run(t, needs.Tool(t, "mkfs.ext4", "e2fsprogs"), "-q", "-E", "lazy_journal_init=1,nodiscard", filepath.Join(job, disk), "1G")
 	}
