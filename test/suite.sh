@@ -14,8 +14,8 @@ cd "$(dirname "$0")/.."
 suite=${1:-}
 results=bin/results/$suite.json
 # These packages share the most between goroutines. race-all has the others too.
-concurrent=(./transfer ./scheduler ./api ./cluster/... ./scheduler/{worker,follow} ./internal/node{,/peers,/rates,/records}
-  ./internal/change/files ./transfer/{breaker,limit,listing,md5lanes,request,workpool} ./transfer/internal/{objectcopy,move}
+concurrent=(./transfer ./scheduler ./api ./cluster/... ./scheduler/{worker,follow} ./internal/change/files
+  ./transfer/{breaker,limit,listing,md5lanes,request,workpool} ./transfer/internal/{objectcopy,move}
   ./transfer/store/{file,groupsync,http1,s3,urllist,wire})
 # These start no goroutines, or count allocations.
 sequential='cmd/internal/tree/allocs|conf|conf/.*|fsm|notify|transfer/listformat'
