@@ -14,6 +14,8 @@ VERSION := $(or $(shell git describe --tags --exact-match --match 'v*' --dirty 2
 LDFLAGS := -s -w -X main.version=$(VERSION)
 BIN     := bin/brigade
 TOOLS   := bin/tools
+# golangci-lint caches the absolute paths of its findings. In another checkout, they would escape the exclusions.
+LINT_CACHE := $(CURDIR)/bin/lint-cache
 FIGURES := ^TestFigure
 comma   := ,
 # The release whose package api/client must keep its names (0.11.0).
@@ -172,7 +174,7 @@ moto: go-check ## test SQS events against moto; needs moto_server on PATH or in 
 
 lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## check formatting, vet, linters, go.mod, Go API compatibility and the other platforms' code
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
-	GOGC=400 GOMEMLIMIT=6GiB $(TOOLS)/golangci-lint run ./...
+	GOGC=400 GOMEMLIMIT=6GiB GOLANGCI_LINT_CACHE=$(LINT_CACHE) $(TOOLS)/golangci-lint run ./...
 	bin/tools/sdks/node_modules/.bin/tsc -p test/clients
 	$(TOOLS)/actionlint
 	shellcheck .ci/run deploy/haproxy/haproxy-switch* deploy/oldtools/*.sh test/*.sh test/nas/*.sh
