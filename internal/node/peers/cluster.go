@@ -289,13 +289,13 @@ func (c *Cluster) serveSelf(w http.ResponseWriter, r *http.Request) {
 		c.Reject(w, http.StatusBadRequest, "bad_request", err)
 		return
 	}
-	c.Respond(w, selfResponse{Machine: limitWarnings(c.self(), req.Warnings), Gone: c.goneNodes()})
+	c.Respond(w, selfResponse{Machine: limitWarnings(c.self(), req.Warnings), Gone: goneNodes(c.raft.Members())})
 }
 
-// goneNodes returns the dead nodes whose names this node knows, by ID.
-func (c *Cluster) goneNodes() map[string]goneNode {
+// goneNodes returns the dead members whose names are known, by ID.
+func goneNodes(members []cluster.Member) map[string]goneNode {
 	gone := map[string]goneNode{}
-	for _, member := range c.raft.Members() {
+	for _, member := range members {
 		if !member.Alive && member.Name != "" {
 			gone[member.ID] = goneNode{member.Name, member.Stopped, member.Peer, lastAlive(member), member.Unobserved, member.TakenOut}
 		}

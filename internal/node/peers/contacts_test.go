@@ -61,8 +61,8 @@ func TestDeadNodeWasLastSeenByAnyNode(t *testing.T) {
 
 // Gossip may deliver a node's death before its last announcement, which is then dropped.
 func TestNodeWasTakenOutIfAnyNodeHeardIt(t *testing.T) {
-	heard := map[string]goneNode{"stopped": {Name: "n3", Stopped: true, TakenOut: true}, "crashed": {Name: "n2"}}
-	missed := map[string]goneNode{"stopped": {Name: "n3"}, "crashed": {Name: "n2"}}
+	heard := goneNodes([]cluster.Member{{ID: "stopped", Name: "n3", Stopped: true, TakenOut: true}, {ID: "crashed", Name: "n2"}})
+	missed := goneNodes([]cluster.Member{{ID: "stopped", Name: "n3"}, {ID: "crashed", Name: "n2"}})
 	for _, reports := range [][]map[string]goneNode{{heard, missed}, {missed, heard}} {
 		machines := []client.Machine{
 			{ID: "stopped", Name: "n3", Address: "n3:1", State: client.Dead},

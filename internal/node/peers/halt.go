@@ -111,7 +111,7 @@ func (c *Cluster) goneAtSource(ctx context.Context, q cluster.Quorum) map[string
 	case q.Source == "", q.Needed == 0:
 		return nil
 	case q.Source == c.replica.ID:
-		return c.goneNodes()
+		return goneNodes(c.raft.Members())
 	}
 	var source selfResponse
 	if err := c.raft.Call(ctx, q.Source, selfPath, selfRequest{}, &source); err != nil {
