@@ -185,7 +185,7 @@ lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## 
 apidiff: go-check $(TOOLS)/apidiff
 	test/apidiff.sh $(API_BASES)
 
-cross: go-check
+cross: go-check ## type-check the program for Windows, macOS and Arm
 	GOGC=400 go run ./tools/crosscheck ./cmd/brigade linux/arm64 windows/amd64 darwin/arm64
 
 bench: build $(if $(BASELINE),,$(TOOLS)/rclone) ## compare with the previous release, rclone and other tools on PATH, and update the docs; or compare with the brigade binary BASELINE; ARGS holds flags

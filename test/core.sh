@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Applies core.txt, the list of the integration tests that CI runs.
 #
+#   core.sh validate             fails if a line of the list cannot mean what it says
 #   core.sh packages             prints the packages, in the order of the list
 #   core.sh run BINARY ARG...    for go test -exec: runs the listed tests of the current directory's package
 #   core.sh check RESULTS        fails unless each listed test has passed in this output of go test -json
@@ -24,7 +25,36 @@ run() {
   exec "$root/test/cputime.sh" "$@" ${only:+"-test.run=$only"} ${except:+"-test.skip=$except"}
 }
 
-# check notices a test that was renamed or tagged nightly, which would otherwise leave CI silently.
+# problem prints what is wrong with the name $2 after the package $1, if anything is.
+problem() {
+  local function=${2#-}
+  function=${function%%/*}
+  if [[ $1 == ./* || ! -d $root/$1 ]]; then
+    echo "is not the directory of a package, such as test/chaos"
+  elif [[ -z $2 ]]; then
+    return
+  elif [[ $function != Test* || $2 == Test*'*'* ]]; then
+    echo "has $2, which is neither the name of a test nor -PATTERN"
+  elif ! grep -qs "^func ${function//'*'/[[:alnum:]_]*}(" "$root/$1"/*_test.go; then
+    echo "has no test $function"
+  elif [[ $2 == Test* ]] && grep -qE "^$1 *(#.*)?$" "$root/test/core.txt"; then
+    echo "is listed whole, but $2 would select only that test"
+  fi
+}
+
+validate() {
+  local package name found status=0
+  while read -r package name; do
+    found=$(problem "$package" "$name")
+    if [[ -n $found ]]; then
+      echo "test/core.txt: $package $found" >&2
+      status=1
+    fi
+  done < <(entries)
+  return $status
+}
+
+# check notices a subtest that was renamed, or a test that was tagged nightly, which would otherwise leave CI silently.
 check() {
   local package name status=0
   while read -r package name; do
@@ -37,11 +67,12 @@ check() {
 }
 
 case ${1:-} in
+  validate) validate ;;
   packages) entries | awk '!seen[$1]++ { print "./" $1 }' ;;
   run) run "${@:2}" ;;
   check) check "$2" ;;
   *)
-    echo "usage: core.sh packages | run BINARY ARG... | check RESULTS" >&2
+    echo "usage: core.sh validate | packages | run BINARY ARG... | check RESULTS" >&2
     exit 2
     ;;
 esac

@@ -118,6 +118,7 @@ export BRIGADE_SCRATCH
 build_flags=()
 case $suite in
   core)
+    test/core.sh validate
     mapfile -t files < <(tagged_files)
     mapfile -t chosen < <(test/core.sh packages)
     build_flags=(-tags integration)
