@@ -5,11 +5,15 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 )
+
+// inspectionTimeout allows for slow servers and many buckets, and is less than the client's timeout.
+const inspectionTimeout = 25 * time.Second
 
 func (h *jobHandlers) stepGate(ctx context.Context, in *request) (*response, error) {
 	var body client.GateStep

@@ -5,13 +5,27 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-func (*bench) InspectGate(context.Context, *fsm.Job, client.GateQuery) (*client.GateFindings, error) {
+// InspectGate needs ten seconds, like an inspection of a MinIO server that has a node down.
+func (*bench) InspectGate(ctx context.Context, _ *fsm.Job, _ client.GateQuery) (*client.GateFindings, error) {
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < 10*time.Second {
+		return nil, context.DeadlineExceeded
+	}
 	return &client.GateFindings{Partial: "it selects buckets"}, nil
+}
+
+func TestGateInspectionWaitsForSlowServers(t *testing.T) {
+	b := newBench(t)
+	b.addWatching(testNonce)
+	found, err := b.client.InspectGate(t.Context(), "w", client.GateQuery{Subject: client.GateScope})
+	if err != nil || found.Partial == "" {
+		t.Errorf("InspectGate() = %+v, %v, want the findings", found, err)
+	}
 }
 
 func TestGateRequestsAreValidated(t *testing.T) {

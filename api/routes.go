@@ -232,7 +232,7 @@ func (h *handlers) watchRoutes() []route {
 				Body(client.GateStep{}).Returns(client.Job{}).Errors(missing, conflict)},
 		{"POST /v1/jobs/{id}/gate/inspection", atLeader, fsm.Operator, h.jobs.inspectGate,
 			withInstance(op("inspectGate", "Examine a job's servers for a switch through a gate")).
-				Body(client.GateQuery{}).Returns(client.GateFindings{}).Errors(missing, conflict)},
+				Body(client.GateQuery{}).Returns(client.GateFindings{}).Errors(missing, conflict).WithTimeout(inspectionTimeout)},
 	}
 }
 
