@@ -105,6 +105,9 @@ func (s *site) start(env []string, path string, args ...string) {
 		if err := p.stop(); err != nil {
 			s.t.Error(err)
 		}
+		if s.t.Failed() {
+			s.t.Logf("%s printed:\n%s", filepath.Base(path), p.output)
+		}
 	})
 }
 
