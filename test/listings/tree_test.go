@@ -3,6 +3,7 @@
 package listings_test
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/test/account"
@@ -70,11 +72,17 @@ func each(t *testing.T, keys []string, f func(key string) error) {
 	must(t, group.Wait())
 }
 
+// put repeats a write that fails with InternalError, as those to SeaweedFS do while it creates a bucket's volumes.
 func (tr tree) put(t *testing.T, client *account.Client, prefix string) {
 	t.Helper()
 	each(t, tr.keys, func(key string) error {
-		_, err := client.Put(t.Context(), bucket, prefix+key, account.Object{Data: []byte(filepath.Base(key))})
-		return err
+		for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+			_, err := client.Put(t.Context(), bucket, prefix+key, account.Object{Data: []byte(filepath.Base(key))})
+			failure, ok := errors.AsType[smithy.APIError](err)
+			if !ok || failure.ErrorCode() != "InternalError" || time.Since(began) > 3*time.Minute {
+				return err
+			}
+		}
 	})
 }
 
